@@ -16,6 +16,8 @@ public enum GatewayPlan {
     case reply([UInt8])
     /// Run several commands and combine their replies into one response.
     indirect case batch(GatewayBatch)
+    /// Follow one of two plans, once the server has told its commands.
+    indirect case ambiguous(AmbiguousPost)
     /// Switch to a WebSocket.
     indirect case upgrade(WebSocketStart)
     /// Report whether there is a master, or only that the server is running.
@@ -35,6 +37,8 @@ public struct GatewayRouter {
     private let rules: GatewayRules
     /// The client's address; nil over a Unix socket.
     private let peer: IPAddress?
+    /// For a POST.
+    private var isBodyCommand = false
 
     public init(_ rules: GatewayRules, peer: IPAddress?) {
         self.rules = rules
@@ -45,6 +49,10 @@ public struct GatewayRouter {
     /// `command`.
     public func plan(_ head: RequestHead, in bytes: Span<UInt8>, body: Span<UInt8>, into command: inout GatewayCommand) -> GatewayPlan {
         let plan = decide(head, in: bytes, body: body, into: &command)
+        return namingRefusedClient(plan, head, in: bytes)
+    }
+
+    @inline(always) private func namingRefusedClient(_ plan: consuming GatewayPlan, _ head: RequestHead, in bytes: Span<UInt8>) -> GatewayPlan {
         guard case .respond(let answer, let framing) = plan else { return plan }
         return .respond(answer.naming(head, in: bytes, peer: peer, rules), framing)
     }
@@ -58,6 +66,34 @@ public struct GatewayRouter {
         if !rules.isWebdis, head.method == .post || head.authorization != nil || rules.asksForToken {
             if let plan = UpstashDialect.plan(head, in: bytes, body: body, peer: peer, rules, framing, into: &command) { return plan }
         }
+        guard head.method != .post else { return planPost(head, in: bytes, body: body, framing, into: &command) }
+        return planCommand(head, in: bytes, body: body, framing, into: &command)
+    }
+
+    @inline(never) private func planPost(
+        _ head: RequestHead, in bytes: Span<UInt8>, body: Span<UInt8>, _ framing: ResponseFraming, into command: inout GatewayCommand
+    ) -> GatewayPlan {
+        let target: Span<UInt8> = bytes.extracting(head.target)
+        let path: Span<UInt8> = target.extracting(RequestTarget(target)?.path ?? 0..<0)
+        let meaning: PostedCommand.Body = rules.isWebdis || path.count < 2 ? .command(unless: []) : PostedCommand.meaning(of: body, besides: path)
+        func plan(isBodyCommand: Bool, into command: inout GatewayCommand) -> GatewayPlan {
+            var router: GatewayRouter = self
+            router.isBodyCommand = isBodyCommand
+            return router.planCommand(head, in: bytes, body: body, framing, into: &command)
+        }
+        guard case .command(let names) = meaning else { return plan(isBodyCommand: false, into: &command) }
+        guard !names.isEmpty else { return plan(isBodyCommand: true, into: &command) }
+        var withValue: GatewayCommand = command
+        let ofValue: GatewayPlan = namingRefusedClient(plan(isBodyCommand: false, into: &withValue), head, in: bytes)
+        let ofCommand: GatewayPlan = namingRefusedClient(plan(isBodyCommand: true, into: &command), head, in: bytes)
+        withValue.holdIfLarge()
+        command.holdIfLarge()
+        return .ambiguous(AmbiguousPost(names: names, bodyAsValue: (ofValue, withValue), bodyAsCommand: (ofCommand, command)))
+    }
+
+    @inline(always) private func planCommand(
+        _ head: RequestHead, in bytes: Span<UInt8>, body: Span<UInt8>, _ framing: ResponseFraming, into command: inout GatewayCommand
+    ) -> GatewayPlan {
         do {
             try read(head, in: bytes, body: body, into: &command)
         } catch let answer {
@@ -113,7 +149,7 @@ public struct GatewayRouter {
     ) throws(GatewayAnswer) {
         switch head.method {
         // A question mark ends the path in the body too. Of the text after it, only the options of SET count.
-        case .post where rules.isWebdis || path.count < 2 || PostedCommand.isBody(body, besides: path):
+        case .post where isBodyCommand:
             let end = ByteSearch.firstIndex(of: UInt8(ascii: "?"), in: body) ?? body.count
             try CommandPath.read(body.extracting(first: end), body: nil, plusIsSpace: rules.isWebdis, into: &command)
             if end < body.count { try QueryOptions(body.extracting((end + 1)..<body.count)).apply(to: &command) }

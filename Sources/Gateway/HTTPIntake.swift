@@ -252,7 +252,7 @@ public struct HTTPIntake {
         let isLast =
             switch plan {
             case .respond(_, let framing), .health(_, let framing): !framing.keepAlive
-            case .run, .reply: !command.presentation.framing.keepAlive
+            case .run, .reply, .ambiguous: !command.presentation.framing.keepAlive
             case .batch(let batch): !batch.answer.presentation.framing.keepAlive
             case .upgrade: false
             }

@@ -229,6 +229,18 @@ struct CommandRunner {
         return true
     }
 
+    /// Plans the request once the server has said whether its path names a command.
+    func settle(_ post: AmbiguousPost) -> Bool {
+        let shown: ReplyPresentation = post.bodyAsCommand.command.presentation
+        guard let isValue = context.commands.mayInclude(anyOf: post.names, at: pool, identity: identity(of: shown)) else {
+            return client.inFlight.isEmpty && waitForLink(shown)
+        }
+        stopWaiting()
+        let reading: AmbiguousPost.Reading = isValue ? post.bodyAsValue : post.bodyAsCommand
+        client.planned(reading.plan, reading.command)
+        return true
+    }
+
     // MARK: Batches
 
     func run(_ batch: GatewayBatch) -> Bool {
@@ -302,15 +314,18 @@ struct CommandRunner {
 
     // MARK: Admission
 
+    private func identity(of shown: borrowing ReplyPresentation) -> Int {
+        guard let user = shown.redisUser else { return 0 }
+        return pool.users.identity(user: user.name, password: user.password.revealedBytes, isConfigured: true)
+    }
+
     /// Finds out as whom a command runs, and whether Redis serves that user. Returns nil if the command may be sent.
     @inline(never) private func waitOrRefusal(for shown: borrowing ReplyPresentation, _ identity: inout Int) -> Bool? {
         let isAlone = client.inFlight.isEmpty
         guard isAlone || !client.sending.isSharedTransaction else { return false }
         client.sending.isSharedTransaction = false
         if let token = shown.batch?.presentation.syncToken ?? shown.syncToken { pool.cluster?.heed(syncToken: token, of: client.owner) }
-        if let user = shown.redisUser {
-            identity = pool.users.identity(user: user.name, password: user.password.revealedBytes, isConfigured: true)
-        }
+        identity = self.identity(of: shown)
         guard identity == 0, !client.sending.isServed else { return nil }
         switch pool.access.verdictOnNewcomers() {
         case .served:

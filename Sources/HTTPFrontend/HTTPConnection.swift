@@ -341,7 +341,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         return true
     }
 
-    /// Adds the plan for a large request, which was made elsewhere.
+    /// Adds the plan for a large or ambiguous request, which was made elsewhere.
     func planned(_ plan: GatewayPlan, _ command: GatewayCommand) {
         intake.took(plan, command)
         add(plan, command)
@@ -358,6 +358,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             let answer: GatewayAnswer = !asksForMaster ? .alive : context.awaitsDocuments ? .documentsUnknown : pool.isServing ? .ready : .notReady
             work.backlog.append(.respond(answer, isLast ? framing.closing : framing))
         case .upgrade(let start): work.backlog.append(.upgrade(start))
+        case .ambiguous(let post): work.backlog.append(.settle(post))
         case .reply(let reply): work.backlog.append(.reply(command.presentation, reply))
         case .batch(let batch):
             if isLast { batch.answer.endConnection() }
@@ -381,6 +382,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         switch step {
         case .run(let command): return sender.run(command)
         case .batch(let batch): return sender.run(batch)
+        case .settle(let post): return sender.settle(post)
         case .endWebSocket(let payload): return webSocket?.answerClose(payload) ?? true
         case _ where !inFlight.isEmpty: return false
         case .subscription(let subscription, let command): return webSocket?.change(subscription, command) ?? true

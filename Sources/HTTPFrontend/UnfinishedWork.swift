@@ -10,6 +10,8 @@ final class UnfinishedWork {
         /// Tell the waiting client to send its body (`100 Continue`, RFC 9110, section 10.1.1).
         case proceed
         case run(GatewayCommand)
+        /// Ask the server whether the path names a command. Nothing is planned behind this step.
+        case settle(AmbiguousPost)
         /// Answer with a reply that is already known.
         case reply(ReplyPresentation, [UInt8])
         /// Switch to a WebSocket.

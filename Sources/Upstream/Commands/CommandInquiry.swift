@@ -105,6 +105,7 @@ final class CommandInquiry: FrontConnection, MasterWaiter {
         var reader = ReplyReader()
         let whole = exchange(&reply, with: [])
         answered(ReplyValue(whole.span, reader: &reader, depthMax: 16), about: exchange(&asked, with: []))
+        pool.waiters.wakeLater()
     }
 
     /// Whoever still waits asks again.
