@@ -1,4 +1,5 @@
 import Observability
+import Settings
 
 /// Decides which finding follows from which, and gives each consequence the fix of its cause.
 struct Causes {
@@ -31,6 +32,7 @@ struct Causes {
         for step in ordered.flatMap({ located($0).fallback }) where !fix.allSteps.contains(step) && !refusesMastergate(lead) {
             fix.fallback.append(step)
         }
+        fix = Fix(fix.steps.flatMap(Self.withRestartNote), fallback: fix.fallback.flatMap(Self.withRestartNote))
         return ([lead] + ordered).enumerated().map { index, entry in
             var finding: Finding = Finding(
                 id: entry.kind.rawValue, severity: entry.severity, pool: pool?.settings.name ?? "", server: entry.server, problem: entry.problem,
@@ -38,6 +40,11 @@ struct Causes {
             if index > 0 { finding.cause = lead.kind.rawValue }
             return finding
         }
+    }
+
+    private static func withRestartNote(_ step: Fix.Step) -> [Fix.Step] {
+        guard let note = RestartNote.sentence(about: step.text) else { return [step] }
+        return [step, "\(note)."]
     }
 
     /// Refused is not dead, so the advice for dead members must not follow.

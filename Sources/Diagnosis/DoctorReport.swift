@@ -35,7 +35,7 @@ package struct DoctorReport {
     package var json: String {
         let hints: [String] = hints.map { hint, pool in
             let fields: KeyValuePairs = ["setting": hint.path(for: pool), "value": hint.value, "gain": hint.gain, "price": hint.price]
-            return "{\(fields.map { "\"\($0.key)\":\(FindingText.quoted($0.value))" }.joined(separator: ","))}"
+            return "{\(fields.map { "\"\($0.key)\":\(FindingText.quoted($0.value))" }.joined(separator: ",")),\"needs_restart\":\(hint.needsRestart)}"
         }
         return "{\"pools\":[\(pools.map(object).joined(separator: ","))],\"findings\":\(FindingText.json(findings)),"
             + "\"hints\":[\(hints.joined(separator: ","))]}\n"

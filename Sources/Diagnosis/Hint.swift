@@ -42,7 +42,12 @@ package enum Hint: CaseIterable, Sendable {
     /// Returns lines for a configuration file.
     ///
     /// - Parameter pool: the only pool that is to get the setting; nil for all.
-    package func lines(for pool: String? = nil) -> [String] { ["# Gain: \(gain)", "# Price: \(price)", "\(path(for: pool)): \(value)"] }
+    package func lines(for pool: String? = nil) -> [String] {
+        let restart: [String] = needsRestart ? ["# This line needs \(RestartNote.requirement)."] : []
+        return ["# Gain: \(gain)", "# Price: \(price)"] + restart + ["\(path(for: pool)): \(value)"]
+    }
+
+    var needsRestart: Bool { RestartNote.isNeeded(for: setting) }
 
     func path(for pool: String?) -> String { pool.map { "pools.\($0).\(setting)" } ?? setting }
 

@@ -74,7 +74,7 @@ package enum Exposure: Hashable, Sendable {
         if credentials != nil || !allowlist.isEmpty || addresses.allSatisfy(\.isLocal) {
             self = .asConfigured
         } else {
-            self = .loopbackOnly(reason: "\(front) listens on loopback only, as \(remedy)")
+            self = .loopbackOnly(reason: "\(front) listens on loopback only, as \(remedy); opening it needs a restart")
         }
     }
 

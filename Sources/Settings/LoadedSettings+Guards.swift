@@ -6,7 +6,8 @@ extension Settings {
         warnings.compactMap { warning in
             guard warning.isGap else { return warning.description }
             guard !client.acceptedGaps.contains(warning.key) else { return nil }
-            return "\(warning). If this is meant, add \(warning.key) to \(SettingKey.clientAcceptedGaps.path)"
+            let acceptance: String = "To accept this gap instead, add \(warning.key) to \(SettingKey.clientAcceptedGaps.path)"
+            return [warning.description, RestartNote.sentence(about: warning.message), acceptance].compactMap(\.self).joined(separator: ". ")
         }
     }
 }

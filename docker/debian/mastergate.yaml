@@ -47,4 +47,5 @@ http:
 
 # Gain: Job workers get a closed connection, not an error that ends them.
 # Price: A client library may then repeat a write.
+# This line needs a restart or `mastergate upgrade`.
 # failover.connections: direct

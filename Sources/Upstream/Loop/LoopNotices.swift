@@ -2,6 +2,7 @@ import EventLoop
 import Logging
 import Logs
 import Observability
+import Settings
 
 /// What a loop logs about its clients, at a limited rate: a client that causes one line can cause many.
 public struct LoopNotices {
@@ -42,7 +43,9 @@ public struct LoopNotices {
     ) -> Bool {
         guard bounds[name, default: LinePace(linesMax: 1, milliseconds: Self.boundMilliseconds)].takes(now: now) else { return false }
         levels[name] = level
-        log.log(level: level, message, metadata: metadata().merging(["bound": "\(name)", "loop": "\(loopIndex)"]) { $1 })
+        var fields: Logger.Metadata = metadata().merging(["bound": "\(name)", "loop": "\(loopIndex)"]) { $1 }
+        fields["note"] = RestartNote.sentence(about: name).map { "\($0)" }
+        log.log(level: level, message, metadata: fields)
         return true
     }
 
