@@ -3,19 +3,9 @@ import Observability
 /// Turns what the observers know into findings. Every view of the health shows this list.
 package enum Diagnosis {
     /// Returns the findings, the worst causes first. Each cause is followed by its consequences.
-    ///
-    /// - Parameter outage: why the process serves no pool at all.
-    package static func findings(_ pools: [PoolEvidence], outage: String? = nil, isDraining: Bool = false, refusedDocuments: [String] = [])
-        -> [Finding]
-    {
+    package static func findings(_ pools: [PoolEvidence], process evidence: ProcessEvidence = ProcessEvidence()) -> [Finding] {
         let process = FindingList()
-        if let outage {
-            let fix: Fix = isDraining ? ["Send clients to another instance."] : ["Restore Mastergate's access to the Kubernetes API."]
-            process.add(.notServing, .critical, outage, fix: fix)
-        }
-        for refusal in refusedDocuments {
-            process.add(.documentRefused, .warning, refusal, fix: ["Let Mastergate's service account get, list and watch that resource."])
-        }
+        ProcessRules(process: evidence, list: process).apply()
         if pools.contains(where: { $0.hasWorkers && $0.answersUnknown }) {
             process.add(
                 .workersMayExit, .notice, "clients use blocking pops, and many job workers exit at the errors UNKNOWN and NOMASTER",

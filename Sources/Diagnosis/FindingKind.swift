@@ -18,6 +18,9 @@ package enum FindingKind: String, CaseIterable, Sendable {
     case moveStuck = "move-stuck"
     case certificateEnds = "certificate-ends"
     case paused
+    case reloadRefused = "reload-refused"
+    case clientsUnnamed = "clients-unnamed"
+    case proxyUntrusted = "proxy-untrusted"
 
     case noQuorum = "no-quorum"
     case sentinelsDisarmed = "sentinels-disarmed"
@@ -69,7 +72,7 @@ package enum FindingKind: String, CaseIterable, Sendable {
     package var isLoggedAsEvent: Bool {
         switch self {
         case .notServing, .documentRefused, .noMaster, .unknownMaster, .loading, .slowMaster, .moveStuck, .paused: true
-        case .sentinelDown, .sentinelsDisarmed, .shortHold, .staleMaster: true
+        case .sentinelDown, .sentinelsDisarmed, .shortHold, .staleMaster, .reloadRefused, .clientsUnnamed, .proxyUntrusted: true
         default: false
         }
     }

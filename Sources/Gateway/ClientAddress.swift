@@ -38,7 +38,7 @@ public struct ClientAddress: Sendable {
     /// - Parameter peer: the address that connected.
     init(_ head: RequestHead, in bytes: Span<UInt8>, peer: IPAddress?, _ rules: GatewayRules) {
         let trusted = rules.trustedProxies
-        guard peer.map({ Self.isTrusted($0, trusted) }) ?? rules.limitsForwarded else {
+        guard rules.trusts(peer) else {
             self.init(peer: peer)
             return
         }

@@ -79,6 +79,8 @@ public final class GatewayRules: Sendable {
     /// The clients that those proxies may name, and whether that keeps anybody out.
     let forwardedAllowlist: Allowlist
     let limitsForwarded: Bool
+    /// Whether a guard is off if a web server hides the addresses of its clients.
+    let judgesAddresses: Bool
     /// The path below which everything is served, without a final slash; empty for `/`.
     let basePath: [UInt8]
     /// Whether `/livez` and `/readyz` are available.
@@ -113,7 +115,7 @@ public final class GatewayRules: Sendable {
         hasWebSockets: Bool = false, origins: OriginRules = OriginRules([]), hosts: [[UInt8]] = [], localNames: LocalNames = .unchecked,
         allowsJSONP: Bool = true, isReadOnlyGet: Bool = false,
         etagBytesMax: Int = 0, access: CommandAccess = CommandAccess(), tokenLimit: CommandAccess? = nil, trustedProxies: [CIDRRange] = [],
-        forwardedHeader: ForwardedHeader = .both, forwardedAllowlist: Allowlist = Allowlist(),
+        forwardedHeader: ForwardedHeader = .both, forwardedAllowlist: Allowlist = Allowlist(), hasAllowlist: Bool = false,
         compressionBytesMin: Int = 0, basePath: [UInt8] = [], hasHealth: Bool = false, mapsErrors: Bool = false, hasCacheTTL: Bool = false,
         batchCommandsMax: Int = 10_000, replyBytesMax: Int = 512 << 20, webSocketMessageBytesMax: Int = 1 << 24,
         digest: @escaping Digest = { _ in (0, 0) }, sha1: @escaping SHA1 = { _ in [] }, compress: @escaping Compress = { _ in nil },
@@ -145,6 +147,7 @@ public final class GatewayRules: Sendable {
         passwordLogins = PasswordLogin.named(in: access, credentials)
         self.forwardedAllowlist = forwardedAllowlist
         limitsForwarded = forwardedAllowlist.isLimiting
+        judgesAddresses = limitsForwarded || hasAllowlist && forwardedAllowlist.isEmpty || access.rules.contains { $0.range != nil }
         namesUsers = self.credentials != nil || self.access.asksForLogins
         asksForPeer = notesSender || !access.isOpen || !trustedProxies.isEmpty || limitsForwarded || self.localNames == .checkedOnLoopback
         isOpen = access.isOpen && !isReadOnlyGet
@@ -165,6 +168,9 @@ public final class GatewayRules: Sendable {
         fields = ResponseFields(isWebdis: isWebdis, origins: origins, mayCompress: compressionBytesMin > 0)
         heads = ResponseHeadTemplate.all(fields, hasTag: etagBytesMax > 0)
     }
+
+    /// Returns whether the gateway believes what `peer` says of its clients. It is nil over a Unix socket.
+    public func trusts(_ peer: IPAddress?) -> Bool { peer.map { address in trustedProxies.contains { $0.contains(address) } } ?? limitsForwarded }
 
     /// Returns whether every login has the same rights under both rules.
     public func hasSameRights(as other: GatewayRules) -> Bool {

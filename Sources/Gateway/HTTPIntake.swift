@@ -157,6 +157,9 @@ public struct HTTPIntake {
         if let refusal = Self.refusal(of: head, headSpan, peer, rules, &memo) {
             return (refuse(head, headSpan, refusal, rules, peer, command), headBytes)
         }
+        if rules.judgesAddresses {
+            memo.hasHiddenClient = ProxyCheck.hidesClient(head, in: headSpan, peer: peer, rules)
+        }
         guard rules.basePath.isEmpty else { return readBelowBasePath(head, headSpan, bytes, rules, peer, memo.sender, &command) }
         return read(head, headSpan, bytes, rules, peer, memo.sender, &command)
     }

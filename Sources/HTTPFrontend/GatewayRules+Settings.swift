@@ -36,7 +36,7 @@ extension GatewayRules {
             etagBytesMax: gateway.etagBytesMax,
             access: gateway.access, tokenLimit: gateway.tokenRights == .narrow ? gateway.acl : nil, trustedProxies: gateway.trustedProxies,
             forwardedHeader: ForwardedHeader(rawValue: gateway.forwardedHeader) ?? .both, forwardedAllowlist: gateway.forwardedAllowlist,
-            compressionBytesMin: gateway.compressionBytesMin,
+            hasAllowlist: settings.allowlist.isLimiting, compressionBytesMin: gateway.compressionBytesMin,
             basePath: Array(gateway.basePath.utf8), hasHealth: gateway.hasHealth, mapsErrors: gateway.mapsErrors, hasCacheTTL: gateway.hasCacheTTL,
             batchCommandsMax: gateway.batchCommandsMax, replyBytesMax: settings.maxReplyBytes,
             webSocketMessageBytesMax: gateway.webSocketMessageBytesMax, digest: digest, sha1: { Digests.sha1($0) }, compress: { Gzip.compress($0) },

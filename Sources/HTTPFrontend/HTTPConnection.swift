@@ -317,6 +317,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if rules.namesUsers { http.fieldMemo.wantsUser = !context.accounts.knowsUser(of: carrier ?? owner) }
         var step = readInput { intake.next($0, rules, peer: peer, &http.fieldMemo, into: &slot.command) }
         if http.fieldMemo.wantsUser { http.meter.noteUser(step, &http.fieldMemo, of: carrier ?? owner) }
+        if http.fieldMemo.hasHiddenClient { http.reportHiddenClient(behind: socket?.peer?.ip, rules) }
         if context.rates != nil || context.accessLog != nil { step = http.meter.watched(step, slot.command, of: self, by: http.fieldMemo.sender) }
         switch consume step {
         case .needInput:

@@ -1,9 +1,11 @@
+import Access
 import Bytes
 import EventLoop
 import Forwarding
 import Gateway
 import HTTP1
 import Observability
+import Settings
 import Upstream
 
 /// Holds the command of an HTTP request. A class, so that the command, a large value, need not be copied to set it aside.
@@ -34,6 +36,8 @@ package final class HTTPLoopState {
     var hubs = ChannelHubs()
     /// Those of each of the loop's services.
     package var rules: [GatewayRules] = []
+    /// The second in which the control loop was last told of each mistake.
+    private var reportedMistakes: [ProxyMistake: Int] = [:]
 
     package init(_ context: LoopContext) {
         self.context = context
@@ -49,6 +53,16 @@ package final class HTTPLoopState {
 
     /// Forgets the remembered header fields, because the limits for requests may have changed.
     package func settingsChanged() { (fieldMemo, pipelineMax) = (FieldMemo(), context.settings.http.maxPipeline) }
+
+    /// - Parameter proxy: nil over a Unix socket.
+    @inline(never) func reportHiddenClient(behind proxy: IPAddress?, _ rules: GatewayRules) {
+        fieldMemo.hasHiddenClient = false
+        let mistake: ProxyMistake = rules.trusts(proxy) ? .namesNoClient : .isUntrusted
+        let second: Int = context.loop.nowMilliseconds / 1000
+        guard reportedMistakes.updateValue(second, forKey: mistake) != second else { return }
+        guard !context.settings.client.acceptedGaps.contains(SettingKey.httpTrustedProxies.path) else { return }
+        context.events?.saw(mistake, of: proxy?.description ?? "(Unix socket)")
+    }
 
     package func follow(_ move: ServiceMove, of service: Int) { hubs.follow(move, of: service) }
 

@@ -155,11 +155,13 @@ private final class ServerLife {
         }
         startAcceptor()
         control.beginDrain = { [unowned self] in if !isDraining { drain() } }
-        if settings.reloadsOnChange, !configuration.current.files.isEmpty {
+        if !configuration.current.files.isEmpty {
             fileCheck = LoopTimer(loop, milliseconds: Self.fileCheckMilliseconds, repeating: true) { [unowned self] in
                 // A successor says when to reload, so that this process takes nothing that the successor refuses.
                 guard orders == nil, !control.tenure.isShared else { return }
-                if configuration.hasChangedFiles() { control.reloads.request() }
+                if settings.reloadsOnChange ? configuration.hasChangedFiles() : configuration.isRefusalUndone() {
+                    control.reloads.request()
+                }
             }
         }
         control.beginUpgrade = { [unowned self] done in beginUpgrade(done) }
@@ -206,7 +208,7 @@ private final class ServerLife {
     private func warnOfSettings() {
         for (reason, isDefault) in configuration.current.confinements { log.log(level: isDefault ? .notice : .warning, "\(reason)") }
         if let openness = settings.http.openness { log.warning("\(openness)") }
-        for warning in configuration.current.allWarnings { log.warning("\(warning)") }
+        configuration.logNewWarnings(to: log)
     }
 
     /// Starts to accept connections, on the first worker loop.

@@ -52,6 +52,8 @@ extension [SettingsError] {
 package struct SettingsErrors: Error, Hashable, Sendable, CustomStringConvertible {
     /// Never empty.
     package let errors: [SettingsError]
+    /// The files that were read, or could not be.
+    package var files: [String] = []
 
     /// One line per error.
     package var description: String { errors.map(\.description).joined(separator: "\n") }

@@ -62,7 +62,7 @@ extension Settings {
         errors += MoveValidation(settings: settings, resolved: resolved).errors
         let documents = input.documents
         // What is wrong with documents may be the cause.
-        guard !errors.hasErrors else { throw SettingsErrors(errors: documents.problems + errors.filter { !$0.isWarning }) }
+        guard !errors.hasErrors else { throw SettingsErrors(errors: documents.problems + errors.filter { !$0.isWarning }, files: files) }
         files += resolved.allKeys.filter { $0.type == .path && $0.isReloadable }.compactMap { resolved.text($0) }
         return LoadedSettings(
             settings: settings, resolved: resolved, files: files, documentProblems: documents.problems,

@@ -35,8 +35,7 @@ struct Scene {
     var sentinelFault: ContactFault?
     var runIDs = Scene.sentinelHosts
     var missingSentinelRules: [String] = []
-    var processOutage: String?
-    var refusedDocuments: [String] = []
+    var process = ProcessEvidence()
 
     init(_ kind: Kind, settings more: String = "", holdMilliseconds: Int = 40_000) throws {
         settings = try Settings.load(SettingsInput(file: "m.yaml") { _ in Array("\(kind.yaml)\n\(more)\n".utf8) }).settings
@@ -60,7 +59,7 @@ struct Scene {
         place([["master", "replica3", "replica4"], ["second", "replica1", "replica4b"], ["third", "replica2", "replica3b"]])
     }
 
-    var findings: [Finding] { Diagnosis.findings([evidence], outage: processOutage, refusedDocuments: refusedDocuments) }
+    var findings: [Finding] { Diagnosis.findings([evidence], process: process) }
 
     var evidence: PoolEvidence {
         var evidence = pool

@@ -11,7 +11,7 @@ final class Configuration {
         let loaded: LoadedSettings
         let changedKeys: [String]
         /// The files as they were then; nil if none was read. A later change needs another reload.
-        fileprivate let stamps: [FileStamp?]?
+        fileprivate let stamps: [String: FileStamp?]?
     }
 
     /// Why none of the new settings is applied.
@@ -29,7 +29,12 @@ final class Configuration {
     private let load: (FollowedObjects) throws(SettingsErrors) -> LoadedSettings
     /// What Kubernetes has told last.
     var followed = FollowedObjects()
-    private var stamps: [FileStamp?]
+    /// The files of the last reading, as they were then. A refused reading may name other files than the settings in force.
+    private var stamps: [String: FileStamp?]
+    /// Why the files are not in force as they were last read; empty if they are.
+    var problemsOfReload: [String] = []
+    /// Those of ``current`` that the log has had.
+    private var loggedWarnings: Set<String> = []
     /// Whether the settings were applied when last read again; nil before the first time.
     private(set) var isLastReadingGood: Bool?
 
@@ -43,12 +48,28 @@ final class Configuration {
         self.problems = problems
         self.logWriter = logWriter
         self.load = load
-        stamps = loaded.files.map { FileStamp($0) }
+        stamps = Self.stamps(of: loaded.files)
+    }
+
+    private static func stamps(of files: [String]) -> [String: FileStamp?] { Dictionary(files.map { ($0, FileStamp($0)) }) { first, _ in first } }
+
+    func logNewWarnings(to log: Logger) {
+        let warnings: [String] = current.allWarnings
+        for warning in warnings where !loggedWarnings.contains(warning) {
+            log.warning("\(warning)")
+        }
+        loggedWarnings = Set(warnings)
+    }
+
+    /// Returns whether a refused change has been taken back since the last reading.
+    func isRefusalUndone() -> Bool {
+        guard isLastReadingGood == false, hasChangedFiles(), let candidate = try? read() else { return false }
+        return candidate.changedKeys.isEmpty
     }
 
     /// Returns whether to read again: whether any file has changed since it was last read, even if its content was refused then, or the last
     /// reading is in doubt.
-    func hasChangedFiles() -> Bool { current.isInDoubt || current.files.map { FileStamp($0) } != stamps }
+    func hasChangedFiles() -> Bool { current.isInDoubt || stamps.contains { FileStamp($0.key) != $0.value } }
 
     /// Applies the log level of the current settings.
     func applyLogLevel() { threshold.level = Logger.Level(current.settings.log.level) }
@@ -62,18 +83,20 @@ final class Configuration {
 
     /// Reads the settings again. ``adopt(_:)`` or ``noteRefusal()`` follows.
     func read() throws(Refusal) -> Candidate {
-        stamps = current.files.map { FileStamp($0) }
+        stamps = Self.stamps(of: current.files)
         let fresh: LoadedSettings
         do {
             fresh = try load(followed)
         } catch {
+            stamps.merge(Self.stamps(of: error.files)) { earlier, _ in earlier }
             throw Refusal(reasons: error.errors.map(\.description))
         }
+        stamps.merge(Self.stamps(of: fresh.files)) { earlier, _ in earlier }
         let change = SettingsChange(from: written, to: fresh)
         guard change.errors.isEmpty else { throw Refusal(reasons: change.errors.map(\.description)) }
         return Candidate(
             written: fresh, loaded: fresh.following(cutovers(in: fresh)), changedKeys: change.keys.map(\.path),
-            stamps: fresh.files.map { FileStamp($0) })
+            stamps: Self.stamps(of: fresh.files))
     }
 
     func noteCutover(of move: Settings.PlannedMove) { cutovers.append(move) }

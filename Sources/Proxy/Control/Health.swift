@@ -32,6 +32,7 @@ final class Health {
     private var droppedCopies: [Int] = []
     private var droppingPools: Set<Int> = []
     private var poolsWithWorkers: Set<Int> = []
+    var proxyMistakes = ProxyMistakes()
 
     init(_ control: ControlPlane) { self.control = control }
 
@@ -44,8 +45,13 @@ final class Health {
             evidence.hasWorkers = poolsWithWorkers.contains(pool.context.pool)
             return evidence
         }
-        return Diagnosis.findings(
-            pools, outage: Readiness.problemOfProcess(control), isDraining: control.isDraining, refusedDocuments: control.documents?.refusals ?? [])
+        var process = ProcessEvidence()
+        process.outage = Readiness.problemOfProcess(control)
+        process.isDraining = control.isDraining
+        process.refusedDocuments = control.documents?.refusals ?? []
+        process.reloadProblems = control.configuration.problemsOfReload
+        process.proxyMistakes = proxyMistakes.recent(now: control.loop.nowMilliseconds)
+        return Diagnosis.findings(pools, process: process)
     }
 
     func start() {

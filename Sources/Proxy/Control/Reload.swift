@@ -24,6 +24,8 @@ final class Reload {
     private let done: (Outcome) -> Void
     private var tls: TLSContexts
     private var problems: [String] = []
+    /// It ends with that process, so it is no finding of this one.
+    private var problemOfFormerProcess: String?
     private var held: [WatchedPool] = []
     private var configuration: Configuration { control.configuration }
     private var log: Logger { control.log }
@@ -90,6 +92,7 @@ final class Reload {
             if let problem = answer.problem, !problems.contains(problem) {
                 log.error("the reload may not apply to all clients", metadata: ["error": "\(problem)"])
                 problems.append(problem)
+                problemOfFormerProcess = problem
             }
             apply(candidate)
         }
@@ -109,8 +112,10 @@ final class Reload {
         } else {
             log.notice("configuration read again", metadata: ["changed": "\(candidate.changedKeys.joined(separator: ","))"])
         }
-        let formerWarnings = Set(former.allWarnings)
-        for warning in configuration.current.allWarnings where !formerWarnings.contains(warning) { log.warning("\(warning)") }
+        configuration.logNewWarnings(to: log)
+        if former.settings.http != candidate.loaded.settings.http || former.settings.client != candidate.loaded.settings.client {
+            control.health.proxyMistakes = ProxyMistakes()
+        }
         control.noteDocumentProblems(since: former.documentProblems)
         configuration.applyLogLevel()
         releasePools()
@@ -148,6 +153,7 @@ final class Reload {
 
     /// The workers get the settings before the log tells of them, so whoever acts on the log finds them in force.
     private func publish() {
+        configuration.problemsOfReload = problems.filter { $0 != problemOfFormerProcess }
         control.settingsChanged(tls)
         for leg in tls.renewedLegs { log.notice("TLS files read again", metadata: ["leg": "\(leg)"]) }
     }

@@ -1,3 +1,4 @@
+import Access
 import Certificates
 import Durability
 import EventLoop
@@ -463,5 +464,6 @@ extension Worker: LoopEvents {
         control.checkMap(of: pool.index) { [post = context.post, index = pool.index] in post { $0.pools[index].cluster?.mapWasChecked() } }
     }
 
+    func saw(_ mistake: ProxyMistake, of proxy: String) { control.saw(mistake, of: proxy) }
     func linksRefused(_ pool: UpstreamPool, _ words: String?) { control.linksRefused(byMasterOf: pool.index, words) }
 }

@@ -1,3 +1,4 @@
+import Access
 import Cache
 import Durability
 import EventLoop
@@ -22,6 +23,7 @@ package protocol LoopEvents: AnyObject {
     func checkMap(of pool: UpstreamPool)
     /// The master refuses the proxy's password on a link for clients, with this error text; nil once it accepts it again.
     func linksRefused(_ pool: UpstreamPool, _ words: String?)
+    func saw(_ mistake: ProxyMistake, of proxy: String)
 }
 
 /// Runs a closure on a loop, from any thread.

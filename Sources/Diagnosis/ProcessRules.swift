@@ -1,0 +1,72 @@
+import Access
+import Observability
+
+/// What a running instance knows of itself, apart from its pools.
+package struct ProcessEvidence {
+    /// Why the process serves no pool at all.
+    package var outage: String?
+    package var isDraining: Bool = false
+    package var refusedDocuments: [String] = []
+    /// Why the files are not in force as they are written.
+    package var reloadProblems: [String] = []
+    /// The address of a web server that has lately made each mistake.
+    package var proxyMistakes: [ProxyMistake: String] = [:]
+
+    package init() {}
+}
+
+struct ProcessRules {
+    private static let reloadProblemsMax: Int = 3
+
+    let process: ProcessEvidence
+    let list: FindingList
+
+    func apply() {
+        if let outage = process.outage {
+            let fix: Fix = process.isDraining ? ["Send clients to another instance."] : ["Restore Mastergate's access to the Kubernetes API."]
+            list.add(.notServing, .critical, outage, fix: fix)
+        }
+        for refusal in process.refusedDocuments {
+            list.add(.documentRefused, .warning, refusal, fix: ["Let Mastergate's service account get, list and watch that resource."])
+        }
+        checkReload()
+        for mistake in ProxyMistake.allCases {
+            guard let proxy = process.proxyMistakes[mistake] else { continue }
+            list.add(mistake == .namesNoClient ? .clientsUnnamed : .proxyUntrusted, .warning, mistake.problem(of: proxy), fix: mistake.fix)
+        }
+    }
+
+    private func checkReload() {
+        guard !process.reloadProblems.isEmpty else { return }
+        let reasons: String = process.reloadProblems.prefix(Self.reloadProblemsMax).joined(separator: "; ")
+        list.add(
+            .reloadRefused, .warning, "a reload was refused, so a former configuration is in force, with its passwords and certificates: \(reasons)",
+            fix: [
+                .run("mastergate reload", after: "Correct the file, or take the change back, and run"),
+                .run("mastergate upgrade", after: "To keep a setting that needs a restart, restart Mastergate instead, or run"),
+            ])
+    }
+}
+
+extension ProxyMistake {
+    package func problem(of proxy: String) -> String {
+        let cause: String =
+            switch self {
+            case .namesNoClient: "the trusted proxy \(proxy) sends requests that name no client"
+            case .isUntrusted: "\(proxy) forwards requests, but is no trusted proxy"
+            }
+        return "\(cause), so no allowlist or rule judges the addresses of its clients"
+    }
+
+    package var fix: Fix {
+        let steps: [Fix.Step] =
+            switch self {
+            case .namesNoClient:
+                [
+                    "Let the web server write the header of http.forwarded_header. In nginx, that is `proxy_set_header X-Forwarded-For $remote_addr;`."
+                ]
+            case .isUntrusted: ["If that is your web server, add it to http.trusted_proxies, and its clients' networks to http.forwarded_allow."]
+            }
+        return Fix(steps + ["If such requests are meant, add http.trusted_proxies to client.accepted_gaps."])
+    }
+}
