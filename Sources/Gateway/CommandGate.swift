@@ -87,17 +87,20 @@ public struct CommandGate {
         let login = client.login.span
         let isAdministrative: Bool = access.namesAdministrative && AdministrativeCommand.isNamed(word, second)
         guard access.allows(word, second, isAdministrative: isAdministrative, to: address, login: login) else {
-            return isKnown(address) ? .forbidden : .unauthorized
+            return isKnown(address) ? .forbidden : challenge
         }
         // A command runs as one Redis user, so it cannot be kept to the rights of two.
         if access.mapsUsers, let user = access.redisUser(of: address, login: login), user != redisUser { return .forbidden }
         // Webdis's dialect answers 403 to a missing login too.
-        if isScript(word, beyond: access, address) { return isKnown(address) || rules.isWebdis ? .scriptBeyondRules : .unauthorized }
+        if isScript(word, beyond: access, address) { return isKnown(address) || rules.isWebdis ? .scriptBeyondRules : challenge }
         guard access.hasRestrictions else { return nil }
         let restriction = access.restriction(of: address, login: login)
         if restriction.isNone || ConfinedCommand.isWithin(restriction, request, name: name, database: database) { return nil }
-        return isKnown(address) ? .forbidden : .unauthorized
+        return isKnown(address) ? .forbidden : challenge
     }
+
+    /// Asks a client that no rule knows for a login.
+    private var challenge: GatewayAnswer { client.login.isEmpty ? .unauthorized : .wrongLogin }
 
     /// Returns whether a rule allows the command by its name, from each address that the client may have.
     private func isAllowedByName(_ word: Span<UInt8>) -> Bool {

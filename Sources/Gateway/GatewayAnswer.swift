@@ -56,6 +56,9 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
 
     public var description: String { "\(status) \(message)" }
 
+    /// The same for the log, which need not keep to the words of Upstash.
+    public var reason: String { fields.description == Self.wrongToken.fields.description ? "\(self): the token is wrong" : description }
+
     /// Whether the client was refused: it has not authenticated, lacks the rights, or uses another server's name.
     public var refusesClient: Bool { status == 401 || status == 403 || status == 421 }
 
@@ -140,8 +143,12 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     /// 502: Redis rejects the user that a rule assigns to this login.
     public static let redisUserRefused = GatewayAnswer(
         status: 502, message: "Redis refuses the user and password that http.acl gives to this login; the command was not run")
-    /// 401: the token is not valid.
-    public static let wrongToken = GatewayAnswer(status: 401, message: "Unauthorized", fields: "WWW-Authenticate: Bearer\r\n")
+    /// 401, with the body that Upstash sends. The challenge tells a wrong token from a missing one (RFC 6750, section 3.1).
+    public static let wrongToken = GatewayAnswer(status: 401, message: "Unauthorized", fields: "WWW-Authenticate: Bearer error=\"invalid_token\"\r\n")
+    static let missingToken = GatewayAnswer(status: 401, message: "Unauthorized", fields: "WWW-Authenticate: Bearer\r\n")
+    static let wrongLogin = GatewayAnswer(
+        status: 401, message: "the user name or the password is wrong; unless a user is configured, send the password as in curl -u :PASSWORD",
+        fields: unauthorized.fields)
     /// 401: the password in a request for a token is wrong.
     static let wrongPassword = GatewayAnswer(status: 401, message: "WRONGPASS wrong password, or this user has no token here")
     /// 400, as from Upstash: the token is read-only.
@@ -154,7 +161,7 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     /// 405: GET may only read.
     public static let readOnlyMethod = GatewayAnswer(
         status: 405, message: "this command may change something and needs POST or PUT", fields: "Allow: POST, PUT\r\n")
-    /// 401: the credentials are missing or wrong.
+    /// 401: the credentials are missing.
     public static let unauthorized = GatewayAnswer(
         status: 401, message: "a user name and password are required",
         fields: "WWW-Authenticate: Basic realm=\"mastergate\", charset=\"UTF-8\"\r\n")

@@ -319,9 +319,8 @@ public struct HTTPIntake {
         if !rules.isWebdis, let token = BearerToken.place(head, in: bytes) {
             return BearerToken.withToken(at: token, of: head, in: bytes, rules) { BearerToken.rights(of: $0, rules) == .none ? .wrongToken : nil }
         }
-        guard let value = head.authorization, BasicCredentials(authorization: bytes.extracting(value))?.isAccepted(by: rules) == true else {
-            return rules.credentials == nil ? .wrongToken : .unauthorized
-        }
-        return nil
+        guard let value = head.authorization else { return rules.credentials == nil ? .missingToken : .unauthorized }
+        if let shown = BasicCredentials(authorization: bytes.extracting(value)), shown.isAccepted(by: rules) { return nil }
+        return rules.credentials == nil ? .wrongToken : .wrongLogin
     }
 }

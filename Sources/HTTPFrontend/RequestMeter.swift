@@ -46,7 +46,7 @@ package final class RequestMeter {
         var (words, charged): ([String], (count: Int, framing: ResponseFraming)?) = (["-"], nil)
         switch step {
         case .plan(.run), .plan(.reply), .plan(.ambiguous):
-            if context.accessLog != nil { words = LoopContext.shownWords(of: Array(command.arguments.prefix(Self.shownBytes)).span) }
+            if context.accessLog != nil { words = context.shownWords(of: Array(command.arguments.prefix(Self.shownBytes)).span) }
             charged = (1, command.presentation.framing)
         case .plan(.batch(let batch)):
             (words, charged) = ([batch.answer.isTransaction ? "transaction" : "batch"], (batch.commandCount, batch.answer.presentation.framing))

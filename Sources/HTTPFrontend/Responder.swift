@@ -135,7 +135,7 @@ struct Responder {
     private func noteRefusal(_ answer: GatewayAnswer) {
         guard answer.refusesClient else { return }
         if answer.status == 401 { context.counters.authenticationFailures += 1 }
-        context.refusedClient(client.socket, .http, user: answer.user, forwarded: answer.forwardedAddress, "\(answer)")
+        context.refusedClient(client.socket, .http, user: answer.user, forwarded: answer.forwardedAddress, answer.reason)
     }
 
     // MARK: Sending

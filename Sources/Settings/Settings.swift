@@ -74,6 +74,8 @@ package struct Settings: Sendable, Equatable {
     package var identity: Identity
     /// Nil if no documents are followed in Kubernetes.
     package var kubernetes: Kubernetes?
+    /// The names that are known to be users. Any other that a client types may be a password.
+    package var userNames: Set<[UInt8]> = []
 
     /// What to do while most sentinels are unreachable.
     package enum QuorumLoss: String, Sendable {

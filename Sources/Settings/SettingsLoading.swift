@@ -57,6 +57,7 @@ extension Settings {
         let resolved = ResolvedSettings(noting, errors: &errors)
         var settings = Settings(resolved)
         settings.readTokens(resolved, noting, &errors)
+        settings.userNames = settings.collectUserNames()
         settings.kubernetes = Settings.Kubernetes(resolved, input, &errors)
         errors += SettingsValidation(settings, resolved, isComplete: !errors.hasErrors).errors
         errors += MoveValidation(settings: settings, resolved: resolved).errors

@@ -41,16 +41,17 @@ extension RealServers {
             #expect(lines.count >= 2 && lines.count < 10)
             #expect(
                 lines.contains {
-                    $0.contains("front=resp") && $0.contains("peer=127.0.0.1:") && $0.contains(#"user="mallory\u001B[31m""#)
+                    $0.contains("front=resp") && $0.contains("peer=127.0.0.1:") && $0.contains("user=(unknown)")
                         && $0.contains("WRONGPASS")
                 })
-            for secret in ["right-one", "wrong-one", basic, "\u{1B}"] { #expect(!proxy.log.contains(secret)) }
+            for secret in ["right-one", "wrong-one", "mallory", basic, "\u{1B}"] { #expect(!proxy.log.contains(secret)) }
         }
 
         @Test("clients refused over HTTP are logged with the user in every dialect")
         func clientsRefusedOverHTTPAreLoggedWithTheUserInEveryDialect() throws {
             let redis = try RedisServer()
-            let proxy = try redis.mastergate(["--http-acl", "+* -flushall"])
+            let rules = ["path%1B", "whole", "part"].map { "auth=\($0):s3cret -flushall" }
+            let proxy = try redis.mastergate(["--http-acl", rules.joined(separator: ",")])
             func fields(_ user: String) -> [String: String] { ["Authorization": "Basic " + Data("\(user):s3cret".utf8).base64EncodedString()] }
             #expect(try proxy.http().request("GET", "/FLUSHALL", fields: fields("path\u{1B}")).status == 403)
             #expect(try proxy.http().request("POST", "/multi-exec", fields: fields("whole"), body: Array(#"[["FLUSHALL"]]"#.utf8)).status == 403)
@@ -68,11 +69,12 @@ extension RealServers {
 
         @Test("a login refused by Redis itself is logged with address and user")
         func aLoginRefusedByRedisItselfIsLoggedWithAddressAndUser() throws {
-            let redis = try RedisServer(["--requirepass", "right-one"])
-            let proxy = try redis.mastergate(["--redis-password", "right-one"])
+            let redis = try RedisServer(["--requirepass", "right-one", "--user", "eve", "on", ">her-own", "+@all"])
+            let proxy = try redis.mastergate(["--redis-password", "right-one", "--threads", "1"])
+            #expect(try proxy.resp().command("AUTH", "eve", "her-own") == .ok)
             #expect(try proxy.resp().command("AUTH", "mallory\u{1B}[31m", "wrong-one") != .ok)
             _ = try proxy.resp().command("HELLO", "3", "AUTH", "eve", "wrong-one")
-            for user in [#""mallory\u001B[31m""#, "eve"] {
+            for user in ["(unknown)", "eve"] {
                 try Patience.wait("a line of \(user)") {
                     proxy.log.split(separator: "\n").contains {
                         $0.contains("client refused front=resp peer=127.0.0.1:") && $0.hasSuffix("user=\(user)")

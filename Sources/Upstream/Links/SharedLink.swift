@@ -218,7 +218,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         if timedSince == 0, owner != session.ledger.bystander {
             (timedSince, timedRepliesLeft) = (loop.turnStamp, session.ledger.count)
             timedOwner = owner
-            if context.accessLog != nil, count == 1 { timedWords = LoopContext.shownWords(of: requests.bindMemory(to: UInt8.self).span) }
+            if context.accessLog != nil, count == 1 { timedWords = context.shownWords(of: requests.bindMemory(to: UInt8.self).span) }
         }
         if context.sampleClock.isDue(among: commandCount) { takeSample(of: requests, count: commandCount, for: owner) }
         if confirmsWrites, onlyReads, !isOwn, !isDedicated {

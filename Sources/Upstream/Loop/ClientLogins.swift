@@ -26,6 +26,8 @@ final class ClientLogins {
     init(_ context: LoopContext) { self.context = context }
 
     var usedCount: Int { logins.count - unused.count }
+
+    func contains(user: [UInt8]) -> Bool { logins.values.contains { $0.user == user } }
     subscript(number: Int) -> Login? { logins[number] }
 
     func number(user: [UInt8]?, password: [UInt8], isConfigured: Bool, unusedMax: Int) -> Int {

@@ -66,8 +66,11 @@ extension LoopContext {
         logAccess(client, words, microseconds)
     }
 
-    /// Returns the name of a command and its key. Any other argument can be a password.
-    package static func shownWords(of beginning: Span<UInt8>) -> [String] {
-        ShownCommand(beginning).map { [$0.name, $0.key].compactMap(\.self) } ?? []
+    /// Returns the name of a command and its key. Any other argument can be a password, and so can a name that no server knows.
+    package func shownWords(of beginning: Span<UInt8>) -> [String] {
+        guard let command = ShownCommand(beginning) else { return [] }
+        let name: [UInt8] = Array(command.name.utf8)
+        let isKnown: Bool = commands.catalog.table.place(of: name.span, second: Span()) != nil
+        return isKnown ? [command.name, command.key].compactMap(\.self) : ["(unknown)"]
     }
 }

@@ -81,10 +81,13 @@ extension LoopContext {
     /// Logs that a client was refused, for example because of a wrong password or a forbidden command.
     ///
     /// - Parameters:
-    ///   - user: the user name that the client sent; nil if none.
+    ///   - user: the user name that the client sent; nil if none. Only a known one is logged, because any other may be a misplaced password.
     ///   - forwarded: the client's address, if a proxy has named it.
     package func refusedClient(_ socket: StreamSocket?, _ front: Front, user: [UInt8]?, forwarded: String? = nil, _ reason: String) {
-        let name = user.map { String(decoding: $0.prefix(Self.userBytesMax), as: UTF8.self) }
+        let name = user.map { user in
+            let isKnown: Bool = settings.userNames.contains(user) || logins.contains(user: user)
+            return isKnown ? String(decoding: user.prefix(Self.userBytesMax), as: UTF8.self) : "(unknown)"
+        }
         var metadata: Logger.Metadata = [
             "front": "\(front.name)", "peer": "\(socket?.peer.map { "\($0)" } ?? "unknown")", "user": "\(name ?? "none")", "reason": "\(reason)",
         ]
