@@ -55,6 +55,13 @@ public struct CIDRRange: Hashable, Sendable, CustomStringConvertible {
     /// The addresses of this machine alone.
     public static let loopback: [CIDRRange] = ["127.0.0.0/8", "::1"].compactMap { try? CIDRRange(parsing: $0) }
 
+    /// The network that an address with zeros at its end probably stands for, such as 10.1.0.0/16; nil for any other address.
+    public var likelyNetwork: CIDRRange? {
+        let groupBytes: Int = base.family == .v4 ? 1 : 2
+        let zeroGroups: Int = base.bytes.reversed().prefix { $0 == 0 }.count / groupBytes
+        return zeroGroups == 0 ? nil : CIDRRange(base: base, prefixLength: base.family.bitCount - 8 * groupBytes * zeroGroups)
+    }
+
     /// The first address behind the range; nil if there is none.
     var nextAddress: IPAddress? {
         guard prefixLength > 0 else { return nil }

@@ -108,6 +108,10 @@ struct SettingEntry {
         do throws(SettingFault) {
             let value = try key.type.parse(item.text)
             if let flaw { errors.append(.warning(item.source, key: key.path, flaw)) }
+            if !item.text.contains("/"), let range = value.ranges.first, let network = range.likelyNetwork {
+                let message: String = "\(range) is one address. Write \(network) for the network, or \(range)/\(range.prefixLength) for that address"
+                errors.append(.warning(item.source, key: key.path, message))
+            }
             return value
         } catch {
             let cause = flaw ?? (item.text.contains("\t") ? "holds a tab" : nil)

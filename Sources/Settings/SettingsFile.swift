@@ -70,7 +70,8 @@ struct SettingsFile {
         "http.listen": "http.address", "http.port": "http.address", "admin.listen": "admin.address",
         "admin.port": "admin.address", "listen.port": "listen.address", "redis.address": "upstream",
         "sentinels": "sentinel.addresses", "sentinel.sentinels": "sentinel.addresses", "allow": "client.allow",
-        "master_name": "sentinel.master_names",
+        "master_name": "sentinel.master_names", "allowlist": "client.allow", "whitelist": "client.allow", "client.allowlist": "client.allow",
+        "client.whitelist": "client.allow", "requirepass": "client.password",
     ]
 
     /// Records a key. If it was given before, adds an error and returns false.

@@ -15,9 +15,11 @@ enum FlagCheck {
     /// The commands that take settings, with their own flags, which have no value.
     private static let flagsOfCommands: [String: [String]] = ["run": [], "check-config": ["access"], "doctor": ["json", "acl"]]
 
-    /// What redis-cli calls our flags. They are suggested but not accepted.
+    /// What redis-cli and other programs call our flags. They are suggested but not accepted.
     private static let synonyms: [String: String] = [
         "cacert": "tls-ca", "cacertdir": "tls-ca", "cert": "tls-cert", "key": "tls-key", "sni": "tls-server-name",
+        "allowlist": "allow", "allow-list": "allow", "whitelist": "allow", "allowed-ips": "allow", "http-port": "http", "port": "listen",
+        "requirepass": "client-password", "password": "client-password or --redis-password",
     ]
 
     /// Returns `arguments` with the value `true` for `--kubernetes`, `--tls` and the like, which need none.

@@ -33,7 +33,7 @@ http:
 
 # client:
 #   password: file:/run/credentials/mastergate.service/clients
-#   allow: [127.0.0.1, 10.0.0.0/8]
+#   allow: [127.0.0.1, "::1", 10.0.0.0/8]
 
 # Three choices that are off by default. `mastergate doctor` tells which of them would work for your servers.
 

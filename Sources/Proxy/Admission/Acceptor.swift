@@ -196,6 +196,10 @@ final class Acceptor {
         if let last = lastDenialLogged[peer], now - last < 60_000 { return }
         if lastDenialLogged.count >= 1024 { lastDenialLogged.removeAll() }
         lastDenialLogged[peer] = now
-        log.warning(text, metadata: ["front": "\(front.name)", "peer": "\(peer)"])
+        var metadata: Logger.Metadata = ["front": "\(front.name)", "peer": "\(peer)"]
+        if peer.isLoopback {
+            metadata["remedy"] = "localhost is both 127.0.0.1 and ::1, so list both"
+        }
+        log.warning(text, metadata: metadata)
     }
 }
