@@ -17,6 +17,8 @@ public struct ResponseFraming: Equatable, Sendable {
     var takesGzip = false
     /// Whether the command changes nothing, so that caches may store the response if they revalidate it each time.
     var isRead = false
+    /// Whether the client has sent a login, which it may expect to reach Redis.
+    public private(set) var hasLogin = false
     /// The age of a reply from memory in seconds; nil for a reply from Redis.
     var age: UInt16?
     /// The origin of the requesting page, if it may read the response, as a number from ``OriginRules``; 0 for none.
@@ -30,6 +32,7 @@ public struct ResponseFraming: Equatable, Sendable {
         version = head.version
         keepAlive = head.keepAlive
         omitsBody = head.method == .head
+        hasLogin = head.authorization != nil
         isConditional =
             switch head.method {
             case .get, .head: true

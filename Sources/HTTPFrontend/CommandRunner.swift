@@ -363,7 +363,9 @@ struct CommandRunner {
             context.refusedClient(client.socket, .http, user: shown.redisUser?.name, "refused by Redis")
             client.responder.respond(.redisUserRefused, copy shown)
         } else {
-            client.responder.respond(copy shown, reply: Array("-\(text)\r\n".utf8).span)
+            let lacksPassword: Bool = text == RedisUsers.wantsPassword && shown.framing.hasLogin && !client.rules.isWebdis
+            let cause: String = lacksPassword ? " An HTTP login does not reach Redis, so Mastergate needs redis.password." : ""
+            client.responder.respond(copy shown, reply: Array("-\(text)\(cause)\r\n".utf8).span)
         }
         return true
     }

@@ -184,6 +184,8 @@ package struct PoolInspector {
             }
         }
         if !pool.isAnswering { return masterProblem }
+        let role: ServerRole? = pool.watch.topology.master.flatMap { pool.context.observers[$0.endpoint]?.record.role }
+        if role == .undisclosed, pool.context.isPasswordMissing { return pool.context.passwordAdvice }
         return pools.areLinksRefused(of: pool) ? "Redis refuses the login for clients' commands: see \(pool.context.linkCredentials)" : nil
     }
 

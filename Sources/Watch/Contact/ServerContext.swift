@@ -122,6 +122,17 @@ package class ServerContext {
     var servesDespiteRefusedPassword: Bool { !settings.source.verifiesRole && settings.http.gateway.isWebdis }
     /// Whether servers that require a password are used although none is configured, because clients bring their own.
     var clientsBringPassword: Bool { hasSentinels && redisPassword == nil }
+    /// Whether a server that requires a password can serve nobody: none is configured, and no client's login reaches the server.
+    var isPasswordMissing: Bool {
+        let mapsUsers: Bool = settings.http.gateway.acl.mapsUsers || settings.http.gateway.tokens.contains { $0.rules.last?.redisUser != nil }
+        return settings.redis.credentials == nil && settings.listen.credentials != nil && !mapsUsers
+    }
+    /// What to say of a server that requires a password which the watch lacks.
+    var passwordAdvice: String {
+        isPasswordMissing
+            ? "Redis wants a password, and with client.password the clients' AUTH does not reach it: set redis.password"
+            : "Redis wants a password: without the right redis.password each client must send it with AUTH, which HTTP clients cannot"
+    }
     /// Whether the addresses of replicas come from other servers, not from a setting.
     var areReplicasAnnounced: Bool { if case .fixed(let servers) = settings.source { servers.count == 1 } else { true } }
     package var hasSentinels: Bool { settings.source == .sentinels }

@@ -41,8 +41,7 @@ struct UpstreamLog {
             switch role {
             case .sentinel: role.failure.description
             case .replica: "this is a replica, which refuses writes"
-            case .undisclosed:
-                "Redis wants a password: without the right redis.password each client must send it with AUTH, which HTTP clients cannot"
+            case .undisclosed: context.passwordAdvice
             case .master, .refused: nil
             }
         guard exchange(&roleWarnings[server], with: words) != words, let words else { return }

@@ -26,9 +26,7 @@ extension MasterWatch {
         guard refusal != lastRefusal, refusalLines.takes(now: context.loop.nowMilliseconds) else { return }
         lastRefusal = refusal
         if isAdopted {
-            return context.log.warning(
-                "Redis wants a password and redis.password is not set: clients must send it with AUTH",
-                metadata: ["master": "\(name)", "candidate": "\(claim)"])
+            return context.log.warning("\(context.passwordAdvice)", metadata: ["master": "\(name)", "candidate": "\(claim)"])
         }
         guard let cause = ContactFault(failure, context.serverContact.unproven(topology.generation == 0, isAnnounced: true))
         else {
