@@ -186,7 +186,7 @@ let package = Package(
         tests("ArchitectureTests", []),
         tests(
             "MastergateTests",
-            ["mastergate", "Settings", "EventLoop", .product(name: "ArgumentParser", package: "swift-argument-parser")]),
+            ["mastergate", "HTTPFrontend", "Settings", "EventLoop", "Access", .product(name: "ArgumentParser", package: "swift-argument-parser")]),
     ]
 )
 

@@ -15,12 +15,12 @@ from clinic import Clinic, alone
 from matrix import expect, expect_equal, server_lacks
 from processes import HOST, PATIENCE, eventually, wait_until
 from servers import Server
+from ways import UPGRADE
 
 BEHIND_A_PROXY = {"http.trusted_proxies": [PROXY], "http.token": "full-secret"}
 BEARER = {"Authorization": "Bearer full-secret"}
 EVERYBODY = ["0.0.0.0/0", "::/0"]
 ONE_NETWORK = {"http.acl": ["ip=10.0.0.0/8 +*"], "http.acl_default": "deny"}
-UPGRADE = {"Upgrade": "websocket", "Connection": "Upgrade", "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
 
 
 def status_of(gate, path, headers, body=None, source=PROXY):
@@ -119,7 +119,7 @@ def test_rule_holds_for_every_spelling_of_the_password(cell):
 # The settings, and the lines of which each ends the warning. The warning quotes the first one's setting.
 GAPS = {
     "allowlist": (
-        BEHIND_A_PROXY | {"client.allow": [PROXY, "10.0.0.0/8"]},
+        BEHIND_A_PROXY | {"http.allow": [PROXY, "10.0.0.0/8"]},
         [{"http.forwarded_allow": ["10.0.0.0/8"]}, {"http.forwarded_allow": EVERYBODY}],
     ),
     "untrusted web server": (
