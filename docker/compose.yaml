@@ -165,6 +165,8 @@ services:
       # Who comes by the published ports has an address of the container network's gateway.
       MASTERGATE_ALLOW: 127.0.0.0/8,10.0.0.0/8,172.16.0.0/12,192.168.0.0/16
       MASTERGATE_CLIENT_PASSWORD: ${MASTERGATE_CLIENT_PASSWORD:-}
+      # Remove this line before you publish the ports on another address than loopback.
+      MASTERGATE_CLIENT_ACCEPTED_GAPS: client.password
     ports: ["127.0.0.1:${RESP_PORT:-6379}:6379", "127.0.0.1:${HTTP_PORT:-7379}:7379"]
     networks: {redis: {ipv4_address: "${SUBNET:-172.30.79}.31"}}
 
@@ -225,6 +227,8 @@ services:
       MASTERGATE_REDIS_PASSWORD: file:/secrets/redis
       MASTERGATE_ALLOW: 127.0.0.0/8,10.0.0.0/8,172.16.0.0/12,192.168.0.0/16
       MASTERGATE_CLIENT_PASSWORD: ${MASTERGATE_CLIENT_PASSWORD:-}
+      # Remove this line before you publish the ports on another address than loopback.
+      MASTERGATE_CLIENT_ACCEPTED_GAPS: client.password
     ports: ["127.0.0.1:${CLUSTER_RESP_PORT:-6380}:6379", "127.0.0.1:${CLUSTER_HTTP_PORT:-7380}:7379"]
     networks: {redis: {ipv4_address: "${SUBNET:-172.30.79}.51"}}
 
