@@ -79,7 +79,7 @@ def findings(gate):
     return {finding["id"] for finding in json.loads(gate.admin("GET", "/?format=json"))["findings"]}
 
 
-@alone(reloads_on_change=[True, False])
+@alone(reloads_on_change=["true", "false"])
 def test_refused_reload_is_a_finding_until_the_file_agrees(cell, reloads_on_change):
     gate = cell.own_gate({"reload_on_change": reloads_on_change})
     gate.rewrite({"failover.connections": "direct"})
