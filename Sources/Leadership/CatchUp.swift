@@ -21,7 +21,7 @@ struct CatchUp {
         self.isForLead = isForLead
         beganAt = group.now
         listed = group.candidates
-        unlisted = Set(group.acknowledgedOffsets.keys).subtracting(group.replicas.map(\.endpoint)).filter { $0.port != 0 }
+        unlisted = Set(group.acknowledgedOffsets.keys).subtracting(group.replicas.all.map(\.endpoint)).filter { $0.port != 0 }
     }
 
     mutating func replicaAnswered(_ replica: Endpoint, _ reply: RoleReply) {

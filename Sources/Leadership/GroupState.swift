@@ -14,9 +14,7 @@ package struct GroupState {
     /// Whether the master neither serves nor loads.
     package var isMasterSilent: Bool = false
     package var lastReply: RoleReply?
-    package var replicas: [ReplicaState] = []
-    /// Whether ``replicas`` are still those of the former master.
-    package var hasFormerReplicas: Bool = false
+    package var replicas: ReplicaView = ReplicaView()
     package var prospects: PromotionProspects = PromotionProspects()
     package var hasAnsweringSentinel: Bool = false
     /// Whether this instance may take the sentinels' votes.
@@ -36,29 +34,28 @@ package struct GroupState {
     var acknowledgedOffsets: [Endpoint: UInt64] { lastReply?.role.replicaOffsets ?? [:] }
 
     /// The replicas that follow the master and could be promoted.
-    var candidates: [Endpoint] { replicas.filter { $0.mayBePromoted && $0.isAnswering && follows($0) }.map(\.endpoint) }
+    var candidates: [Endpoint] { replicas.promotable.filter(follows).map(\.endpoint) }
 
     /// A sentinel's word may be ten seconds old, so the master's counts too.
     private func follows(_ replica: ReplicaState) -> Bool { replica.isLinkUp || !isMasterSilent && acknowledgedOffsets[replica.endpoint] != nil }
 
     /// Returns why an operator's failover of `master` does not begin; nil if it may.
     func refusal(toFailOver master: Endpoint, isForced: Bool) -> String? {
-        guard isMasterSilent else { return refusal(toMove: master) }
+        guard isMasterSilent else { return refusalToMove }
         // While its replicas still follow it, a silent master is moved as any other.
         let promotion: ForcedPromotion? = prospects.forcedPromotion(after: master)
-        guard isForced ? promotion?.staleFavourite != nil : refusal(toMove: master) != nil else { return nil }
+        guard isForced ? promotion?.staleFavourite != nil : refusalToMove != nil else { return nil }
         let advice: String = promotion?.advice ?? "`mastergate failover --force` promotes a replica, if the sentinels reach one"
         return "\(master) does not answer; if it is dead, \(advice); do not start the old master first"
     }
 
-    private func refusal(toMove master: Endpoint) -> String? {
+    private var refusalToMove: String? {
         guard isServed else { return FailoverOutcome.noMaster }
-        // For a second, the leader of a failover names the new master and still lists it as a replica.
-        guard !hasFormerReplicas, !replicas.contains(where: { $0.endpoint == master }) else {
+        guard replicas.isCurrent else {
             return "the sentinels have not yet reported the replicas of the new master; try again in a few seconds"
         }
         // A sentinel would promote a former master with its old data, unless that is known to be down.
-        guard let late = replicas.first(where: { !follows($0) && !$0.isDown }) else { return nil }
+        guard let late = replicas.contenders.first(where: { !follows($0) }) else { return nil }
         return "\(late.endpoint) does not follow the master yet, and could be promoted without the latest writes; try again in a few seconds"
     }
 }

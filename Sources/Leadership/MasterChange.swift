@@ -103,7 +103,7 @@ package struct MasterChange: ~Copyable {
     package func takes(sign: FailoverCause, in group: GroupState) -> Bool {
         guard group.canLead, job?.cause.isSign ?? true else { return false }
         // The pause would only keep a master from going on whose shutdown fails.
-        return sign != .shutdown || !group.isPaused && group.replicas.contains { $0.isOnline && $0.mayBePromoted }
+        return sign != .shutdown || !group.isPaused && group.replicas.promotable.contains(where: \.isOnline)
     }
 
     package mutating func signSeen(_ sign: FailoverCause, at master: Endpoint, in group: GroupState) -> [Action] {

@@ -46,13 +46,13 @@ package enum SentinelProtocol {
     /// Returns the transaction that gives a server its role. It ends the connections of all others, and so those of any other leader.
     ///
     /// - Parameter master: nil to promote the server.
-    package static func roleChange(following master: Endpoint?) -> [[String]] { [["MULTI"]] + roleCommands(following: master) + [["EXEC"]] }
-
-    /// Returns the commands of that transaction. Clients of the sentinels look for the master again only when their connection ends.
-    package static func roleCommands(following master: Endpoint?) -> [[String]] {
+    package static func roleChange(following master: Endpoint?) -> [[String]] {
         let role = master.map { [$0.host, "\($0.port)"] } ?? ["NO", "ONE"]
-        return [["REPLICAOF"] + role, ["CONFIG", "REWRITE"]] + ["normal", "pubsub"].map { ["CLIENT", "KILL", "TYPE", $0] }
+        return [["MULTI"], ["REPLICAOF"] + role] + afterRoleChange + [["EXEC"]]
     }
+
+    /// Clients of the sentinels look for the master again only when their connection ends.
+    package static let afterRoleChange: [[String]] = [["CONFIG", "REWRITE"]] + ["normal", "pubsub"].map { ["CLIENT", "KILL", "TYPE", $0] }
 
     /// Returns whether the server has taken its role, by its reply to EXEC. A server without a file refuses only CONFIG REWRITE.
     package static func isRoleChanged(by reply: ReplyValue) -> Bool { reply.elements?.first.map { $0.errorText == nil } ?? false }

@@ -9,7 +9,7 @@ package struct ForcedPromotion: Sendable {
 
     /// Returns nil if no replica may be promoted.
     package init?(_ report: SentinelReport) {
-        let usable = report.replicas.filter { $0.isAnswering && $0.mayBePromoted && $0.isIdentified }
+        let usable = report.replicas.filter { $0.isPromotable && $0.isIdentified }
         let allowed = usable.sorted { report.rank(of: $0) < report.rank(of: $1) }
         guard let most = allowed.map({ $0.offset ?? 0 }).max() else { return nil }
         heirs = allowed.filter { $0.offset ?? 0 == most }.map(\.endpoint)

@@ -45,20 +45,18 @@ package struct PromotionProspects: Sendable {
         return !verdicts.isEmpty && verdicts.allSatisfy(\.self)
     }
 
-    /// Returns the replicas of `master` by the sentinel that knows most of them.
-    package func replicas(of master: Endpoint) -> [ReplicaState] {
-        reports.values.filter { $0.report.claim?.endpoint == master }.map(\.report.replicas).max { $0.count < $1.count } ?? []
+    /// Returns the reports that name `master`, the newest first.
+    func reports(naming master: Endpoint) -> [SentinelReport] {
+        let informed = reports.filter { $0.value.report.claim?.endpoint == master }
+        return informed.sorted { ($0.value.askedAt, $0.key) > ($1.value.askedAt, $1.key) }.map(\.value.report)
     }
+
+    /// Returns the run ids of the processes at `server` to which a sentinel is connected.
+    package func processes(at server: Endpoint) -> Set<String> { Set(members.compactMap { $0.report.runIDs[server] }) }
 
     /// Returns who should take over from `master` if that is dead, by the sentinel that would be asked first.
     package func forcedPromotion(after master: Endpoint) -> ForcedPromotion? {
         reports.sorted { $0.key < $1.key }.map(\.value.report).filter { $0.monitored == master }.compactMap(ForcedPromotion.init).first
-    }
-
-    /// Returns the other servers of the group of `master`, its predecessor among them.
-    package func servers(beside master: Endpoint) -> Set<Endpoint> {
-        let informed = reports.values.map(\.report).filter { $0.claim?.endpoint == master }
-        return Set(informed.flatMap(\.replicas).map(\.endpoint) + informed.compactMap(\.monitored)).subtracting([master])
     }
 
     /// Whether a sentinel is still at work on a failover.

@@ -76,7 +76,7 @@ package struct SentinelReport: Sendable, Equatable {
     /// The replicas that it would consider in a failover now.
     ///
     /// Source: `sentinelSelectSlave` in Redis's sentinel.c.
-    package var promotableReplicas: [ReplicaState] { replicas.filter { $0.isAnswering && $0.mayBePromoted && !isTooOld($0) } }
+    package var promotableReplicas: [ReplicaState] { replicas.filter { $0.isPromotable && !isTooOld($0) } }
 
     package func misses(_ replica: Endpoint) -> Bool { !replicas.contains { $0.endpoint == replica && $0.isAnswering } }
 
@@ -129,9 +129,12 @@ package struct ReplicaState: Sendable, Equatable {
     package var linkDownMilliseconds = 0
     /// Bytes that it is behind the master, according to the master; nil if the master does not list it.
     package var lagBytes: UInt64?
+    /// The master that it is told to follow, as it spells that.
+    var source: Endpoint?
 
     package var isDown: Bool { flags.contains("s_down") }
     package var isAnswering: Bool { !isDown && !flags.contains("disconnected") }
+    package var isPromotable: Bool { isAnswering && mayBePromoted }
     /// Whether it follows the master properly.
     package var isOnline: Bool { isLinkUp && isAnswering }
 }
@@ -179,7 +182,8 @@ extension SentinelReport {
                     endpoint: endpoint, flags: Self.flags(fields), isLinkUp: fields["master-link-status"] == "ok",
                     offset: fields["slave-repl-offset"].flatMap(UInt64.init), mayBePromoted: fields["slave-priority"] != "0",
                     priority: fields["slave-priority"].flatMap(Int.init) ?? 100, isIdentified: fields["runid"] != "",
-                    linkDownMilliseconds: fields["master-link-down-time"].flatMap(Int.init).map { max(0, $0) } ?? 0))
+                    linkDownMilliseconds: fields["master-link-down-time"].flatMap(Int.init).map { max(0, $0) } ?? 0,
+                    source: Self.endpoint(fields, host: "master-host", port: "master-port")))
         }
         for fields in (sentinels.elements ?? []).prefix(Self.peersMax).compactMap(\.fields) {
             guard let endpoint = Self.endpoint(fields) else { continue }
@@ -197,8 +201,8 @@ extension SentinelReport {
 
     private static func isLost(_ fields: [String: String]) -> Bool { flags(fields).contains { $0 == "s_down" || $0 == "disconnected" } }
 
-    private static func endpoint(_ fields: [String: String]) -> Endpoint? {
-        guard let host = fields["ip"], isHost(host), let port = fields["port"].flatMap(UInt16.init), port > 0 else { return nil }
+    private static func endpoint(_ fields: [String: String], host: String = "ip", port: String = "port") -> Endpoint? {
+        guard let host = fields[host], isHost(host), let port = fields[port].flatMap(UInt16.init), port > 0 else { return nil }
         return Endpoint(host: host, port: port)
     }
 

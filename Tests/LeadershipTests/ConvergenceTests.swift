@@ -15,14 +15,19 @@ import Testing
             convergence.membersListed(Set(members.map(endpoint)))
         }
 
-        mutating func hears(_ testimonies: ReplicaTestimony..., following: Bool = false) {
+        mutating func hears(_ testimonies: ReplicaTestimony..., following source: Convergence.Source = .formerMaster) {
             now += 10
-            for testimony in testimonies { convergence.testified(testimony, follows: following, askedAt: now) }
+            for testimony in testimonies {
+                convergence.testified(testimony, following: testimony.replication.isMaster ? .nobody : source, askedAt: now)
+            }
         }
 
-        mutating func orders(confirmedAfter milliseconds: Int = 1, hasLeadingSentinel: Bool = false) -> [Endpoint] {
-            convergence.orders(
-                in: .init(confirmedSince: now + milliseconds, historyID: "present", parallelSyncs: 1, hasLeadingSentinel: hasLeadingSentinel))
+        mutating func orders(confirmedAfter milliseconds: Int = 1, monitored: Set<String> = [], hasLeadingSentinel: Bool = false) -> [Endpoint] {
+            let master = replicationReport("role:master\nmaster_replid:present\nmaster_replid2:stream")!
+            return convergence.orders(
+                in: .init(
+                    confirmedSince: now + milliseconds, master: master, monitoredProcesses: monitored, parallelSyncs: 1,
+                    hasLeadingSentinel: hasLeadingSentinel))
         }
     }
 
@@ -49,23 +54,38 @@ import Testing
         group.convergence.connectionEnded(to: endpoint(5), isLost: true)
         #expect(group.orders(hasLeadingSentinel: true) == [])
         #expect(group.orders() == [endpoint(4)])
-        group.hears(replica(4), following: true)
+        group.hears(replica(4), following: .master)
         #expect(group.orders() == [])
-        group.hears(replica(4, link: "up"), following: true)
+        group.hears(replica(4, link: "up"), following: .master)
         #expect(group.orders() == [endpoint(3)])
-        group.hears(replica(3, link: "up"), following: true)
+        group.hears(replica(3, link: "up"), following: .master)
         group.hears(replica(5, history: "loaded"))
         #expect(group.orders() == [endpoint(5)])
     }
 
-    @Test("a server to which somebody has given another role since the change is left alone") func leftAlone() {
-        var group = Group(members: [3, 4, 5])
-        group.hears(replica(3))
-        group.hears(replica(4, link: "up"), following: true)
-        group.hears(master(3), replica(4), master(5, continuing: "present"))
+    @Test("a server with any other role than its former one is left alone") func leftAlone() {
+        var group = Group(members: [1, 3, 4, 5])
+        group.hears(replica(4), following: .master)
+        group.hears(replica(1), replica(5), following: .other)
+        group.hears(master(3), replica(4))
         #expect(group.orders() == [])
-        group.hears(master(4, process: "restarted", continuing: "present"))
-        #expect(group.orders() == [endpoint(4)])
+        group.hears(master(1, process: "restarted"))
+        #expect(group.orders() == [])
+    }
+
+    @Test("a master without the former history is demoted only if a sentinel is connected to it, and its replica after that") func stranger() {
+        var group = Group(members: [1, 3])
+        group.hears(master(1, process: "new", continuing: "foreign"), replica(3, history: "own", link: "up"))
+        #expect(group.orders(monitored: ["r1"]) == [])
+        #expect(group.orders(monitored: ["new"]) == [endpoint(1)])
+        group.hears(replica(1), following: .master)
+        #expect(group.orders() == [endpoint(3)])
+    }
+
+    @Test("a former master that has been promoted again is left alone") func successor() {
+        var group = Group()
+        group.hears(master(1, continuing: "present"))
+        #expect(group.orders(monitored: ["r1"]) == [])
     }
 
     @Test("a master that loads is awaited beyond the end, and one that shuts down is not disturbed") func loading() {
@@ -87,9 +107,10 @@ import Testing
     @Test("a demoted master has its clients disconnected once, and one that refuses is not asked again") func once() {
         var group = Group(isDemoted: true)
         for expected in [[endpoint(1)], []] {
-            group.hears(replica(1), following: true)
+            group.hears(replica(1), following: .master)
             #expect(group.orders(hasLeadingSentinel: true) == expected)
         }
+        group = Group()
         group.hears(master(1, process: "second"))
         #expect(group.orders() == [endpoint(1)])
         group.convergence.refused(by: endpoint(1))

@@ -28,8 +28,8 @@ private final class Change {
             report.replicas[index].offset = 100
         }
         change(&report)
-        group.replicas = report.replicas
         group.prospects.reported(report, by: SentinelID("s0"), askedAt: group.now)
+        group.replicas.update(for: master.endpoint, by: group.prospects, isKnown: { _ in true }, now: group.now)
     }
 
     func ask(isForced: Bool = false) -> [MasterChange.Action] { machine.operatorAsked(toReplace: master, isForced: isForced, in: group) }
@@ -181,13 +181,23 @@ private func failure(_ reason: String) -> [MasterChange.Action] { [restored, .re
         #expect(change.machine.leadSucceeded(with: successor.endpoint) == [restored])
     }
 
+    @Test("a replica that is out of sync prevents a planned failover only if it could be promoted", arguments: [true, false])
+    func backupReplica(mayBePromoted: Bool) {
+        let change = Change()
+        change.sentinelReports {
+            $0.replicas[0].isLinkUp = false
+            $0.replicas[0].mayBePromoted = mayBePromoted
+        }
+        #expect((change.machine.refusal(isForced: false, in: change.group) != nil) == mayBePromoted)
+    }
+
     @Test("a master that shuts down is frozen first, if a replica could take over") func shutdown() {
         let change = Change(canLead: true)
         #expect(change.sign(.shutdown) == [.lead(.shutdown)])
         #expect(change.machine.writeStopRequested(in: change.group) == [.freezeWrites])
         #expect(change.machine.masterFrozen(at: 7) == [.resumeLead(offset: 7)])
         #expect(change.machine.masterAdopted(successor, now: 0) == [restored])
-        change.group.replicas = []
+        change.group.replicas = ReplicaView()
         #expect(change.sign(.shutdown) == [])
     }
 

@@ -46,6 +46,17 @@ import Testing
         #expect(report.isTooOld(old))
     }
 
+    @Test("the last replica is remembered through a reset of the sentinels, and then forgotten") func lastReplica() {
+        var prospects = PromotionProspects()
+        var view = ReplicaView()
+        for (now, isListed, expectedCount) in [(0, true, 1), (1000, false, 1), (12_000, false, 1), (17_000, false, 0)] {
+            let report = SentinelReport(claim: master, monitored: master.endpoint, replicas: isListed ? [replica("last", offset: 9)] : [])
+            prospects.reported(report, by: SentinelID("only"), askedAt: now)
+            view.update(for: master.endpoint, by: prospects, isKnown: { _ in true }, now: now)
+            #expect(view.all.count == expectedCount)
+        }
+    }
+
     @Test("one that trusts no replica only if no other one does") func lateStarter() {
         var prospects = PromotionProspects()
         for (name, linkDown) in [("late", 11_000), ("survivor", 0)] {

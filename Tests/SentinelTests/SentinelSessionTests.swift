@@ -33,7 +33,11 @@ enum Captured {
         claim: MasterClaim(Endpoint(host: "127.0.0.1", port: 17379), epoch: 3), monitored: Endpoint(host: "127.0.0.1", port: 17379),
         flags: ["master"], quorum: 2, downAfterMilliseconds: 3000, failoverTimeoutMilliseconds: 180_000,
         reachedAgoMilliseconds: 977,
-        replicas: [ReplicaState(endpoint: Endpoint(host: "127.0.0.1", port: 17380), flags: ["slave"], isLinkUp: true, offset: 3290)],
+        replicas: [
+            ReplicaState(
+                endpoint: Endpoint(host: "127.0.0.1", port: 17380), flags: ["slave"], isLinkUp: true, offset: 3290,
+                source: Endpoint(host: "127.0.0.1", port: 17379))
+        ],
         peers: [SentinelPeer(endpoint: Endpoint(host: "127.0.0.1", port: 17382), runID: "afb75d8d12881fdcfd8472aa7d9d81776c4a9673")],
         runIDs: [
             Endpoint(host: "127.0.0.1", port: 17379): "5866b54aac400db0690f8ec264e55ae4c5c3715c",

@@ -16,10 +16,10 @@ extension MasterWatch: FailoverArbiter {
     func askArbiters() { sentinels.askAll(about: [name]) }
 
     var concerns: [WriteConcern] {
-        let priorities = Set(replicas.filter { $0.mayBePromoted && $0.isIdentified }.map(\.priority))
+        let priorities = Set(replicas.all.filter { $0.mayBePromoted && $0.isIdentified }.map(\.priority))
         return [
             priorities.count > 1 ? WriteConcern.unequalPriorities : nil,
-            priorities.isEmpty && replicas.contains(where: \.isIdentified) ? WriteConcern.noPriority : nil,
+            priorities.isEmpty && replicas.all.contains(where: \.isIdentified) ? WriteConcern.noPriority : nil,
             WriteConcern.riskOfEmptyRestart(with: context.settings.redis.writes),
             topology.sentinels.count == 1 ? WriteConcern.singleSentinel : nil,
         ].compactMap(\.self)

@@ -42,9 +42,7 @@ final class MasterWatch: PoolWatch, MasterFinder {
     var isAnswering: Bool { masterState.isServing && monitor?.observer.record.report(on: .role).map(mayBeMaster) == true }
     /// Whether the present silence of the master has been recorded.
     private var isSilenceRecorded = false
-    var replicas: [ReplicaState] = []
-    /// Whether they are still those of the former master.
-    var hasFormerReplicas = false
+    private(set) var replicas = ReplicaView()
     let failovers: FailoverRecorder
     var recorder: FailoverRecorder? { failovers }
     private lazy var hellos = HelloListeners(context) { [unowned self] in helloReceived($0, from: $1) }
@@ -79,16 +77,14 @@ final class MasterWatch: PoolWatch, MasterFinder {
 
     var shards: [Shard] {
         let master = topology.master?.endpoint
-        let successors: Set<Endpoint> = master.map { prospects.servers(beside: $0).filter(agreement.knows) } ?? []
-        var replicas = topology.replicas.map { state in
+        let areListed: Bool = !replicas.listed.isEmpty
+        let replicas = topology.replicas.map { state in
             var replica = Replica(state.endpoint, isOnline: state.isOnline, lagBytes: state.lagBytes.map { Int(clamping: $0) })
             replica.awaitsMaster = state.isAnswering && !state.isOnline
-            replica.successorAddress = state.isOnline && state.mayBePromoted ? state.endpoint : nil
+            replica.successorAddress = state.isOnline && state.isPromotable ? state.endpoint : nil
+            replica.isCandidate = areListed
             return replica
         }
-        // The leader of a failover lists the former master only when the failover is over.
-        replicas += successors.subtracting(replicas.map(\.endpoint)).map { Replica($0, isOnline: false) }.sorted { $0.address < $1.address }
-        for index in replicas.indices { replicas[index].isCandidate = successors.contains(replicas[index].endpoint) }
         return [Shard(pool: context.pool, master: master, replicas: replicas, source: .deciders)]
     }
 
@@ -184,12 +180,7 @@ final class MasterWatch: PoolWatch, MasterFinder {
         prospects.reported(report, by: sentinel, askedAt: askedAt, isOutsider: isOutsider)
         let named = report.replicas.map(\.endpoint)
         follow(agreement.sentinelReported(sentinel, report.claim, replicas: named, askedAt: askedAt, isOutsider: isOutsider, now: now))
-        // Only a sentinel that names the adopted master knows its replicas. Those that it alone names don't count.
-        if !report.replicas.isEmpty, report.claim?.endpoint == agreement.adopted?.endpoint, report.claim?.epoch ?? 0 >= agreement.adopted?.epoch ?? 0
-        {
-            (replicas, hasFormerReplicas) = (report.replicas.filter { agreement.knows($0.endpoint) }, false)
-            if let master = topology.master { hellos.follow(master.endpoint, replicas) }
-        }
+        reviewReplicas()
         // A sentinel of another group promotes no replica of this one, so confirmed writes must not wait for its trust.
         let isOfOtherGroup = isOutsider && topology.master.map { $0.endpoint != report.claim?.endpoint } == true
         if !isOfOtherGroup { sightings.reported(report, by: sentinel, askedAt: askedAt) }
@@ -200,6 +191,15 @@ final class MasterWatch: PoolWatch, MasterFinder {
         adaptHold()
         publishIfChanged()
         changes.reviewMembers()
+    }
+
+    private func reviewReplicas() {
+        guard let master = topology.master?.endpoint else { return }
+        replicas.update(for: master, by: prospects, isKnown: agreement.knows, now: now)
+        let role: ServerRole? = monitor?.observer.record.role
+        replicas.noteFollowers((role?.replicaOffsets ?? [:]).keys, of: master)
+        hellos.follow(master, replicas.all)
+        topology.replicas = replicas.all
     }
 
     /// Returns whether `sentinel` names the adopted server, in any spelling.
@@ -338,7 +338,6 @@ final class MasterWatch: PoolWatch, MasterFinder {
         group.isMasterSilent = observer.map { !$0.state.isServing && $0.state != .loading } ?? true
         group.lastReply = observer?.record.report(on: .role).map(RoleReply.init)
         group.replicas = replicas
-        group.hasFormerReplicas = hasFormerReplicas
         group.prospects = prospects
         group.hasAnsweringSentinel = canBeAsked
         group.canLead = changes.leader != nil
@@ -401,17 +400,15 @@ final class MasterWatch: PoolWatch, MasterFinder {
         refusedCandidate = nil
         let old = topology.master
         topology.master = claim
-        if old == nil { replicas = prospects.replicas(of: claim.endpoint).filter { agreement.knows($0.endpoint) } }
         address = context.observers[claim.endpoint]?.address
         if let old, old.endpoint != claim.endpoint {
             failovers.noteTrouble("decided for \(claim), which says that it is a master", master: old.endpoint.description)
             failovers.switched(to: claim.endpoint.description)
             predecessorBackedAt = backedAt
-            hasFormerReplicas = true
             hellos.forget(old.endpoint)
         }
         if old?.endpoint != claim.endpoint {
-            changes.adopted(claim, after: old?.endpoint)
+            changes.adopted(claim, after: old)
             topology.sinceMilliseconds = MonotonicClock.wallMilliseconds()
             context.log.notice(
                 "master adopted",
@@ -419,7 +416,7 @@ final class MasterWatch: PoolWatch, MasterFinder {
         }
         isSilenceRecorded = false
         startMonitor(claim.endpoint)
-        hellos.follow(claim.endpoint, replicas)
+        reviewReplicas()
         changes.adaptLeader()
     }
 
@@ -483,8 +480,7 @@ final class MasterWatch: PoolWatch, MasterFinder {
         topology.downAfterMilliseconds = noticing.milliseconds
         // Replicas acknowledge once a second, so a dead master's last report would suggest a loss that need not be.
         let role = topology.masterState.isServing ? monitor?.observer.record.role : nil
-        // Until a sentinel lists the new master's replicas, the list is that of the old one.
-        topology.replicas = replicas.filter { $0.endpoint != topology.master?.endpoint }.map { replica in
+        topology.replicas = replicas.all.map { replica in
             var replica = replica
             if let ahead = role?.offset, let offset = role?.replicaOffsets[replica.endpoint] { replica.lagBytes = ahead - min(ahead, offset) }
             return replica

@@ -63,13 +63,15 @@ final class ChangeDriver {
 
     /// Finishes only a change that this instance has seen. At a start, a majority of stale sentinels may name a former master, and
     /// the real one would lose its data by following it.
-    func adopted(_ claim: MasterClaim, after former: Endpoint?) {
+    func adopted(_ claim: MasterClaim, after former: MasterClaim?) {
         // An operator can have a dead master replaced that this instance has never adopted.
         let outgoing: Endpoint? = change.master == claim.endpoint ? nil : change.master
         advance { $0.masterAdopted(claim, now: $1.now) }
         let demoted: Endpoint? = demoted.take()
         finisher.take()?.stop()
-        guard !context.isReadOnly, let replaced = demoted ?? former ?? outgoing else { return }
+        // Without a higher epoch there was no failover: the sentinels have been set up anew, or are stale.
+        let isFailover: Bool = former.map { claim.epoch > $0.epoch } ?? true
+        guard !context.isReadOnly, isFailover, let replaced = demoted ?? former?.endpoint ?? outgoing else { return }
         finisher = ChangeFinisher(watch, to: claim.endpoint, from: replaced, isDemoted: demoted != nil)
     }
 

@@ -2,6 +2,7 @@ import Bytes
 import Leadership
 import RESP
 import Sentinel
+import Servers
 
 /// Asks the members of a group after a change of its master, and gives them their roles as ``Convergence`` decides.
 ///
@@ -15,11 +16,16 @@ final class ChangeFinisher {
 
     /// How long the other sentinels are awaited once a majority has answered.
     private static let patienceMilliseconds: Int = 100
+    /// Sentinels try once a second to connect to a server that was away.
+    private static let reconnectionMilliseconds: Int = 1500
 
     private unowned let watch: MasterWatch
     private let context: WatchContext
     private let master: Endpoint
-    private let demoted: Endpoint?
+    private let former: Endpoint
+    private let isDemoted: Bool
+    /// What its replicas have called the former master.
+    private let formerSpellings: Set<Endpoint>
     private var convergence: Convergence
     private var lines: [Endpoint: Line] = [:]
     private var masterInterest: ServerInterest?
@@ -30,7 +36,9 @@ final class ChangeFinisher {
         self.watch = watch
         self.master = master
         context = watch.context
-        demoted = isDemoted ? former : nil
+        formerSpellings = watch.replicas.spellings(of: former)
+        self.former = former
+        self.isDemoted = isDemoted
         let timeout: Int = watch.prospects.failoverTimeoutMilliseconds
         convergence = Convergence(former: former, isDemoted: isDemoted, failoverTimeoutMilliseconds: timeout, now: context.loop.nowMilliseconds)
     }
@@ -50,16 +58,19 @@ final class ChangeFinisher {
         for (member, line) in lines { line.interest.intervalMilliseconds = convergence.pollMilliseconds(for: member) }
         guard let strayedAt = convergence.strayedAt else { return }
         let situation: Situation? = situation
-        if situation.map({ $0.confirmedSince <= strayedAt }) ?? true { askDeciders(about: strayedAt) }
         for member in situation.map({ convergence.orders(in: $0) }) ?? [] { order(member) }
+        let isConfirmed: Bool = situation.map { $0.confirmedSince > strayedAt } ?? false
+        if !isConfirmed || convergence.strayedAt != nil && now - strayedAt < Self.reconnectionMilliseconds {
+            askDeciders(about: strayedAt)
+        }
     }
 
     private typealias Situation = Convergence.Situation
 
     private func adaptMembers() {
-        let all: Set<Endpoint> = watch.prospects.servers(beside: master).filter(watch.agreement.knows)
-        let listed: Set<Endpoint> = context.settings.redis.leadsFailovers ? all : all.filter { $0 == demoted }
-        convergence.membersListed(listed, calledDown: Set(watch.replicas.filter(\.isDown).map(\.endpoint)))
+        let all: Set<Endpoint> = Set(watch.replicas.listed.map(\.endpoint))
+        let listed: Set<Endpoint> = context.settings.redis.leadsFailovers ? all : all.filter { isDemoted && $0 == former }
+        convergence.membersListed(listed, calledDown: Set(watch.replicas.all.filter(\.isDown).map(\.endpoint)))
         for member in lines.keys where !listed.contains(member) { lines.removeValue(forKey: member)?.interest.cancel() }
         for member in listed where lines[member] == nil {
             let interest: ServerInterest = context.observers.observe(member, [.replication, .process]) { [weak self] in self?.observed(member, $0) }
@@ -75,12 +86,13 @@ final class ChangeFinisher {
         }
         guard context.routes.isOpen, context.routes.holds.isEmpty, context.replication.isMasterAdmitted, watch.isAnswering else { return nil }
         guard let report = masterInterest?.record?.report(on: .replication), report.information.isUsableMaster,
-            let historyID = report.information.replication?.historyID, let byMajority = watch.agreement.confirmedAt
+            let replication = report.information.replication, let byMajority = watch.agreement.confirmedAt
         else { return nil }
         // Any one sentinel can have been told to fail over.
         let byAll: Int = max(watch.prospects.allAskedSince ?? .min, now - Self.patienceMilliseconds)
         return Situation(
-            confirmedSince: min(byMajority, byAll, report.askedAt), historyID: historyID, parallelSyncs: watch.prospects.parallelSyncs,
+            confirmedSince: min(byMajority, byAll, report.askedAt), master: replication, monitoredProcesses: watch.prospects.processes(at: former),
+            parallelSyncs: watch.prospects.parallelSyncs,
             hasLeadingSentinel: watch.prospects.isFailoverUnderWay)
     }
 
@@ -113,31 +125,56 @@ final class ChangeFinisher {
         }
         // Only a master's shutdown matters.
         lines[member]?.interest.topics = testimony.replication.isMaster ? [.replication, .process] : .replication
-        let isListedByMaster: Bool = context.observers[master]?.record.role?.replicaOffsets[member] != nil
-        let follows: Bool =
-            testimony.replication.master.map { watch.aliases[$0] == master || isListedByMaster && testimony.replication.isConnected } ?? false
-        convergence.testified(testimony, follows: follows, askedAt: report.askedAt)
+        convergence.testified(testimony, following: source(of: testimony), askedAt: report.askedAt)
     }
 
-    /// The commands are no transaction, so that the user needs no right but that to REPLICAOF.
+    private func source(of member: ReplicaTestimony) -> Convergence.Source {
+        guard let spelling = member.replication.master else { return .nobody }
+        let isListedByMaster: Bool = context.observers[master]?.record.role?.replicaOffsets[member.endpoint] != nil
+        guard watch.aliases[spelling] != master, !(isListedByMaster && member.replication.isConnected) else { return .master }
+        return watch.aliases[spelling] == former || formerSpellings.contains(spelling) ? .formerMaster : .other
+    }
+
+    /// A former master may still be paused for its failover.
     private func order(_ member: Endpoint) {
+        let unpause: ScriptedQuestions.Script = [ScriptedQuestions.line("CLIENT", "UNPAUSE")]
+        guard !convergence.follows(member) else {
+            return send(ScriptedQuestions.lines(SentinelProtocol.afterRoleChange) + unpause, to: member)
+        }
+        // If MULTI were refused, the commands behind it would run one by one.
+        transact(SentinelProtocol.emptyTransaction, at: member) { [unowned self] _ in
+            transact(SentinelProtocol.roleChange(following: master), at: member) { [unowned self] result in
+                guard SentinelProtocol.isRoleChanged(by: result) else { return }
+                context.log.info("a server was made to follow the master", metadata: ["server": "\(member)", "master": "\(master)"])
+                send(unpause, to: member)
+            }
+        }
+    }
+
+    /// - Parameter done: gets the result of EXEC, unless the transaction is refused.
+    private func transact(_ commands: [[String]], at member: Endpoint, _ done: @escaping (ReplyValue) -> Void) {
+        let script: ScriptedQuestions.Script = ScriptedQuestions.lines(commands) { [weak self] reply in
+            guard let self else { return }
+            if reply.isWithheld {
+                noteRefusal(by: member, reply)
+            } else if reply.elements != nil {
+                done(reply)
+            }
+        }
+        send(script, to: member)
+    }
+
+    private func send(_ script: ScriptedQuestions.Script, to member: Endpoint) {
         guard let line = lines[member] else { return }
-        let commands: [[String]] = SentinelProtocol.roleCommands(following: master)
-        let role = ScriptedQuestions.lines(Array(commands.prefix(1))) { [weak self] in self?.roleAnswered(by: member, $0) }
-        // A former master may still be paused for its failover.
-        line.interest.commands = role + ScriptedQuestions.lines(commands.dropFirst() + [["CLIENT", "UNPAUSE"]])
+        line.interest.commands = script
         line.interest.connectionNumber = line.connectionNumber
         line.interest.askAfresh()
     }
 
-    private func roleAnswered(by member: Endpoint, _ reply: ReplyValue) {
-        guard let error = reply.errorText else {
-            return context.log.info("a server was made to follow the master", metadata: ["server": "\(member)", "master": "\(master)"])
-        }
-        guard reply.isWithheld else { return }
+    private func noteRefusal(by member: Endpoint, _ reply: ReplyValue) {
         convergence.refused(by: member)
         context.log.warning(
-            "a server keeps its role until the sentinels correct it: grant +replicaof to redis.watch_user, or else to redis.user",
-            metadata: ["server": "\(member)", "error": "\(error)"])
+            "a server keeps its role until the sentinels correct it: give redis.watch_user, or else redis.user, the rights of `mastergate doctor --acl`",
+            metadata: ["server": "\(member)", "error": "\(reply.errorText ?? "")"])
     }
 }
