@@ -145,7 +145,7 @@ package struct Electorate: Sendable {
     private func demands(_ seeds: Seeds, now: Int) -> [Int] {
         voters.compactMap { reports[$0]?.report }.map { report in
             // Behind address translation, a sentinel speaks for the peers that only it can reach. Configured ones must answer themselves.
-            let vouchedCount = isStarting(now: now) ? 0 : report.peers.count { !voters.contains($0.id) && !report.lostPeers.contains($0.id) }
+            let vouchedCount = isStarting(now: now) ? 0 : report.peers.count { !voters.contains($0.id) && report.hears($0.id) }
             return max(report.witnessCount - vouchedCount - report.unlistedPeerCount, min(report.knownCount, seeds.count) / 2 + 1)
         }
     }
@@ -156,7 +156,7 @@ package struct Electorate: Sendable {
 
 extension SentinelReport {
     /// So many sentinels are a group, also with a quorum that is too high, or with dead peers that nobody has made them forget.
-    private static let wholeGroupCount = 3
+    static let wholeGroupCount = 3
 
     fileprivate var servers: Set<Endpoint> { Set(replicas.map(\.endpoint) + [claim?.endpoint].compactMap(\.self)) }
 

@@ -114,8 +114,15 @@ package struct PromotionProspects: Sendable {
         return switch reach {
         case .any: true
         case .undisputed: !listing.wouldDepose(replica)
-        case .confirmed: !listing.wouldDepose(replica, silentCount: heard.count { reports[$0] == nil })
+        case .confirmed: !listing.wouldDepose(replica, silentCount: silentCount)
         }
+    }
+
+    /// Sentinels list a replaced peer for ever. One that nobody in a whole group hears is gone, and could win no election.
+    private var silentCount: Int {
+        let living: [SentinelReport] = members.map(\.report)
+        let areWhole: Bool = living.count >= SentinelReport.wholeGroupCount
+        return heard.count { sentinel in reports[sentinel] == nil && (!areWhole || living.contains { $0.hears(sentinel) }) }
     }
 
     /// Returns the replicas among which a sentinel would choose: by priority, then by offset. It may also take one that it does not list.

@@ -13,6 +13,8 @@ package struct SentinelReport: Sendable, Equatable {
     private static let linkDownFactor = 10
     /// How long a PING may stay unanswered before the sentinel's word that it reaches the server no longer counts.
     private static let pingMillisecondsMax = 500
+    /// The same for a peer, whose slow answer must not cost the majority.
+    private static let peerPingMillisecondsMax = 2000
 
     /// Nil if the sentinel knows no address for this master.
     package var claim: MasterClaim?
@@ -49,6 +51,8 @@ package struct SentinelReport: Sendable, Equatable {
     package var unlistedPeerCount = 0
     /// The peers that it does not reach. They count all the same when a leader is elected.
     package var lostPeers: Set<SentinelID> = []
+    /// The peers that have never answered it, or not lately. A connection that is still being made has no flag.
+    var unheardPeers: Set<SentinelID> = []
     /// The run ids of the servers to which it is connected.
     package var runIDs: [Endpoint: String] = [:]
     /// For how long the master or a replica has left its PING without a valid reply, in milliseconds. A refused login counts too.
@@ -62,6 +66,8 @@ package struct SentinelReport: Sendable, Equatable {
 
     /// How many sentinels it knows, with itself.
     package var knownCount: Int { peers.count + unlistedPeerCount + 1 }
+
+    func hears(_ peer: SentinelID) -> Bool { peers.contains { $0.id == peer } && !lostPeers.contains(peer) && !unheardPeers.contains(peer) }
 
     /// The votes that it needs to lead a failover, its own among them.
     package var votesNeeded: Int { max(SentinelQuorum(quorum).armed, knownCount / 2 + 1) }
@@ -190,6 +196,7 @@ extension SentinelReport {
             let peer = SentinelPeer(endpoint: endpoint, runID: fields["runid"] ?? "")
             peers.append(peer)
             if Self.isLost(fields) { lostPeers.insert(peer.id) }
+            if Self.isUnheard(fields) { unheardPeers.insert(peer.id) }
         }
     }
 
@@ -197,6 +204,14 @@ extension SentinelReport {
         guard let server = Self.endpoint(fields) else { return }
         if let runID = fields["runid"], !runID.isEmpty, !Self.isLost(fields) { runIDs[server] = runID }
         if let milliseconds = fields["last-ping-sent"].flatMap(Int.init), milliseconds > 0 { unansweredMilliseconds[server] = milliseconds }
+    }
+
+    /// Both clocks start when the sentinel learns of the peer, and differ once the peer has answered. They are read a moment apart.
+    ///
+    /// Source: `createInstanceLink` in Redis's sentinel.c.
+    private static func isUnheard(_ fields: [String: String]) -> Bool {
+        guard let waiting = fields["last-ping-sent"].flatMap(Int.init), waiting > 0 else { return false }
+        return waiting > peerPingMillisecondsMax || fields["last-ok-ping-reply"].flatMap(Int.init) ?? 0 < waiting + 20
     }
 
     private static func isLost(_ fields: [String: String]) -> Bool { flags(fields).contains { $0 == "s_down" || $0 == "disconnected" } }
