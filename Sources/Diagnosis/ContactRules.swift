@@ -12,7 +12,7 @@ struct ContactRules {
     private var masters: [ServerEvidence] { pool.groups.map(\.master) + pool.candidates }
 
     func apply() {
-        for (address, fault) in pool.ownPorts.sorted(by: { $0.key < $1.key }) {
+        for (address, fault) in pool.ownPorts.sorted(by: { $0.key < $1.key }) where !pool.listedProxies.contains(address) {
             let problem: String = "\(address) is Mastergate's own port, so Mastergate cannot start on this machine"
             list.add(.cannotConnect, .critical, at: address, among: [address], problem, fix: fault.fix(doOthersAccept: false))
         }

@@ -31,6 +31,7 @@ package enum FindingKind: String, CaseIterable, Sendable {
     case sentinelDisagrees = "sentinel-disagrees"
     case sentinelsApart = "sentinels-apart"
     case listedTwice = "listed-twice"
+    case proxyListed = "proxy-listed"
     case machineLoss = "machine-loss"
     case oneMachine = "one-machine"
     case fewVoters = "few-voters"

@@ -102,6 +102,17 @@ package struct PoolEvidence {
         sentinels.sorted { $0.runID ?? "" < $1.runID ?? "" }.compactMap(\.report).compactMap(ForcedPromotion.init).first
     }
 
+    /// The addresses at which the sentinels list a proxy as a replica, because a real one connects through that proxy.
+    var listedProxies: [String] {
+        guard settings.source == .sentinels, let master = topology.master?.endpoint else { return [] }
+        let own: [String] = groups.flatMap(\.replicas).filter { $0.fault?.kind == .ownPort }.map(\.address)
+        // A master that is only listed twice does not count itself among its replicas.
+        let others: [ReplicaState] = topology.replicas.filter { replica in
+            replica.lagBytes != nil && reports.contains { $0.runIDs[master] != nil && $0.runIDs[master] == $0.runIDs[replica.endpoint] }
+        }
+        return Set(own + others.map(\.endpoint.description)).sorted()
+    }
+
     /// Returns whether `replica` is allowed to take over. A cluster ignores `replica-priority`.
     func mayTakeOver(_ replica: ServerEvidence) -> Bool { cluster == nil ? replica.vitals?.hasPriority ?? replica.isEligible : replica.isEligible }
 

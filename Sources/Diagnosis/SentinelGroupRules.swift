@@ -12,6 +12,7 @@ struct SentinelGroupRules {
     func apply() {
         checkAcquaintance()
         checkIdlers()
+        checkProxies()
         checkSpellings()
         checkLostPeers()
         let reports = pool.reports
@@ -60,10 +61,22 @@ struct SentinelGroupRules {
         }
     }
 
+    private func checkProxies() {
+        for address in pool.listedProxies {
+            let steps: [Fix.Step] = [
+                "Find the replica that is pointed at Mastergate or announces that address. Point it at the master, and let it announce its own address."
+            ]
+            list.add(
+                .proxyListed, .warning, at: address, "the sentinels list Mastergate's port \(address) as a replica, and may try to promote it",
+                fix: Fix(steps + Fix.Step.resetSentinels(of: pool, if: "Then,")))
+        }
+    }
+
     /// Once such a server is promoted, the sentinels tell it to follow itself.
     private func checkSpellings() {
         let twins = pool.reports.flatMap { Dictionary(grouping: $0.runIDs, by: \.value).values.filter { $0.count > 1 } }
         for spellings in twins.map({ $0.map(\.key.description).sorted() }).sorted(by: { $0.lexicographicallyPrecedes($1) }) {
+            guard !spellings.contains(where: { list.has(.proxyListed, at: $0) }) else { continue }
             list.add(
                 .listedTwice, .warning, at: spellings[0],
                 "the sentinels take \(spellings.joined(separator: " and ")) for different servers, and may tell that server to follow itself",

@@ -17,7 +17,8 @@ struct SuccessionRules {
     func apply() {
         guard group.master.state.isServing else { return }
         guard pool.failsOver || !group.replicas.isEmpty else { return }
-        group.replicas.forEach(check)
+        let proxies: [String] = pool.listedProxies
+        group.replicas.filter { !proxies.contains($0.address) }.forEach(check)
         group.replicas.filter(pool.mayTakeOver).forEach(checkKeyEvents)
         ([group.master] + group.replicas).forEach(checkReplicationPassword)
         ([group.master] + group.replicas).forEach(checkReplicationTLS)

@@ -134,6 +134,7 @@ struct CommandRunner {
     @inline(never) private func place(_ command: borrowing GatewayCommand, _ known: Request, _ seen: Dispatcher.Client) -> Bool {
         let (request, kind) = (command.arguments.span, known.kind)
         if kind == .unknown { context.commands.met(request.extracting(known.frame.name), second: request.extracting(known.frame.second), at: pool) }
+        if kind == .changesRole, let isDone = waitOrRefusal(ofRoleChange: request, command.presentation) { return isDone }
         if kind == .scan, !command.isLarge, !command.isRerun { return scan(command, seen) }
         let translation = kind == .eval && UpstashCommand.isScan(request) ? .cursor : kind.translation
         let script = kind.callsScript && translation == nil && !command.isLarge ? ShortScripts.Name(request.extracting(known.frame.second)) : nil
@@ -275,6 +276,12 @@ struct CommandRunner {
         let (kinds, run) = (context.kinds, context.run)
         let whole = WholeTransaction(requests.span, kinds, countMax: client.pipelineMax, run: run)
         if whole?.commandCount != count { run.read(requests.span, kinds) }
+        var start: Int = 0
+        for request in run.requests {
+            let bytes: Span<UInt8> = requests.span.extracting(start..<start + request.frame.byteCount)
+            if request.kind == .changesRole, let isDone = waitOrRefusal(ofRoleChange: bytes, shown) { return isDone }
+            start += bytes.count
+        }
         var answer = Dispatcher.Answer.needsDedicatedLink
         if !pool.serverIsPaused, pool.transactions.includes(identity), let whole, whole.commandCount == count {
             answer = client.dispatcher.link(for: requests.span, .transaction(count), reads: whole.readCount, at: pool, for: seen)
@@ -334,6 +341,16 @@ struct CommandRunner {
         case .refused: return isAlone && withoutLink(.accessChanged, 0, shown)
         case .unknown: return isAlone && waitForLink(shown)
         }
+    }
+
+    /// Does the same for a REPLICAOF, which must not make the master follow itself.
+    private func waitOrRefusal(ofRoleChange request: Span<UInt8>, _ shown: borrowing ReplyPresentation) -> Bool? {
+        guard let target = RoleChange.target(of: RequestArguments.all(of: request)) else { return nil }
+        guard client.inFlight.isEmpty, let isMaster = context.replicationTargets.leadsToMaster(target, of: pool) else { return false }
+        guard isMaster else { return nil }
+        stopWaiting()
+        client.responder.respond(GatewayAnswer(status: 400, message: RoleChange.selfFollowing), copy shown)
+        return true
     }
 
     /// Does the same for a subscription, whose link is not the client's.

@@ -1,9 +1,10 @@
+import Bytes
 import Observability
-import Sentinel
 import Servers
 import Testing
 
 @testable import Diagnosis
+@testable import Sentinel
 
 /// One way to break a sound set-up, and the finding that must follow.
 struct Fault: Sendable, CustomTestStringConvertible {
@@ -204,6 +205,12 @@ struct Fault: Sendable, CustomTestStringConvertible {
         Fault(.sentinelsApart, .warning, "s3:26379 does not monitor mymaster") {
             $0.reports.removeLast()
             $0.pool.idleSentinels = [.init("s3")]
+        },
+        Fault(.proxyListed, .warning, "Mastergate's port 10.0.0.9:6379") { scene in
+            let (master, proxy) = (Endpoint(host: "10.0.0.1", port: 6379), Endpoint(host: "10.0.0.9", port: 6379))
+            scene.pool.topology.master = MasterClaim(master, epoch: 1)
+            scene.pool.topology.replicas = [ReplicaState(endpoint: proxy, flags: ["slave"], isLinkUp: false, lagBytes: 0)]
+            scene.reports[0]?.runIDs = [master: "a", proxy: "a"]
         },
         Fault(.listedTwice, .warning, "take 10.0.0.2:6379 and replica1:6379 for different servers") {
             $0.reports[0]?.runIDs = [.init(host: "replica1", port: 6379): "a", .init(host: "10.0.0.2", port: 6379): "a"]

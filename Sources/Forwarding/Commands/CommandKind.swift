@@ -30,6 +30,8 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
     case mayAnswerTwice
     /// CLIENT KILL and CLIENT UNBLOCK: like ``spending``, but may name another client (``NamedClient``).
     case namesClient
+    /// REPLICAOF and SLAVEOF: like ``spending``, but refused if they would leave no master (``RoleChange``).
+    case changesRole
     /// CONFIG SET, ACL SETUSER and the like: like ``alone``, but what the proxy knows of the server may be outdated afterwards.
     case reconfigures
     /// EVAL and EVAL_RO, SCRIPT LOAD, SCRIPT FLUSH: like ``alone``, but they change which scripts the server has.
@@ -71,7 +73,8 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
             .scriptLoad, .scriptFlush, .multi, .exec, .discard, .watch, .unwatch,
             .sentinelHello, .clusterQuestion:
             true
-        case .spending, .namesClient, .subscribe, .unsubscribe, .psubscribe, .punsubscribe, .ssubscribe, .sunsubscribe, .select, .hello, .auth, .quit,
+        case .spending, .changesRole, .namesClient, .subscribe, .unsubscribe, .psubscribe, .punsubscribe, .ssubscribe, .sunsubscribe, .select, .hello,
+            .auth, .quit,
             .reset, .mayAnswerTwice,
             .clientSetName, .clientGetName, .clientSetInfo, .clientID, .clientReply, .clientTracking, .clientNoEvict, .clientNoTouch, .clientPause,
             .clientUnpause, .endless, .monitor, .stays, .scriptDebug, .unknown, .disguised, .crossProtocol:
@@ -364,6 +367,7 @@ public final class CommandKinds {
         "publish": .sentinelHello, "spublish": .sentinelHello,
         "config|set": .reconfigures, "acl|setuser": .reconfigures, "acl|deluser": .reconfigures, "acl|load": .reconfigures,
         "module|load": .reconfigures, "module|loadex": .reconfigures, "module|unload": .reconfigures,
+        "replicaof": .changesRole, "slaveof": .changesRole,
         // The client may kill itself.
         "client|kill": .namesClient, "client|unblock": .namesClient,
         // Their errors can repeat a client's line ends, so that one request has several replies.

@@ -60,7 +60,8 @@ extension CommandKind {
         case .select, .hello, .auth, .quit, .reset, .clientSetName, .clientGetName, .clientSetInfo, .clientID, .clientReply, .clientTracking,
             .clientNoEvict, .clientNoTouch, .clientPause, .clientUnpause:
             .connection
-        case .alone, .slow, .clusterQuestion, .reconfigures, .spending, .namesClient, .endless, .monitor, .stays, .scriptDebug, .unknown, .disguised,
+        case .alone, .slow, .clusterQuestion, .reconfigures, .spending, .changesRole, .namesClient, .endless, .monitor, .stays, .scriptDebug,
+            .unknown, .disguised,
             .crossProtocol:
             .other
         }

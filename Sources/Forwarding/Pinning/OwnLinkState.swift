@@ -124,7 +124,7 @@ struct OwnLinkState: ~Copyable {
         }
         switch kind {
         case .information: awaited.append(.information)
-        case .read, .plain, .scan, .alone, .slow, .spending, .namesClient, .eval, .scriptLoad, .scriptFlush, .readBlocksWhenTold,
+        case .read, .plain, .scan, .alone, .slow, .spending, .changesRole, .namesClient, .eval, .scriptLoad, .scriptFlush, .readBlocksWhenTold,
             .blocksWhenTold, .waitsForReplicas, .blocking, .clientGetName, .clientSetInfo, .clientReply, .sentinelHello, .mayAnswerTwice:
             awaited.append(blocks && !asksForTransaction ? .blocking : .plain)
         case .multi: awaited.append(.multi)

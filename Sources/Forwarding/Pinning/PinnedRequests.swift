@@ -58,7 +58,7 @@ struct PinnedRequests {
         switch kind {
         case .plain: true
         case .read: !binding.isPlanned || !readsElsewhere
-        case .waitsForReplicas: false
+        case .waitsForReplicas, .changesRole: false
         case .readBlocksWhenTold: !kind.blocks(request)
         case .spending, .namesClient: !binding.isPlanned && kind.translation(of: request) == nil
         default: kind.translation == nil && !isCheckedByProxy(kind)
@@ -136,6 +136,9 @@ struct PinnedRequests {
             if let step = answer(request, bytes, end: end) {
                 return step
             }
+        }
+        if request.kind == .changesRole, let step = checkRoleChange(request, by: session.state.name, end: end) {
+            return step
         }
         let readsNewEntries = request.kind == .readBlocksWhenTold && rules.keepsClients && StreamEnds(bytes) != nil
         if record.link.answersNext, readsNewEntries || request.kind == .waitsForReplicas || request.translation != nil {
@@ -215,6 +218,16 @@ struct PinnedRequests {
         case .hello: return rules.authentication.map { step(after: $0.hello(request.arguments, isAuthenticated: true), end: end) }
         default: return nil
         }
+    }
+
+    /// Returns nil if the request may be sent.
+    private func checkRoleChange(_ request: ClientRequest, by clientName: [UInt8], end: Int) -> SessionStep? {
+        guard pin.isBetweenReplies else { return .wait }
+        // The target may be the next master, so no other link may continue the transaction.
+        if pin.isInTransaction {
+            pin.spoilTransaction()
+        }
+        return RoleChange.step(for: request, by: clientName, rules) { refuse($0, end: end) }
     }
 
     private func step(after login: ClientAuthentication.Verdict, end: Int) -> SessionStep {

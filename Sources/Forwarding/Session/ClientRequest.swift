@@ -79,7 +79,7 @@ extension CommandKind {
     var isReadWhole: Bool {
         switch self {
         case .select, .hello, .auth, .clientSetName, .clientSetInfo, .clientReply, .clientTracking, .clientNoEvict, .clientNoTouch, .clientPause,
-            .namesClient, .stays, .scriptDebug, .disguised, .clusterQuestion:
+            .namesClient, .changesRole, .stays, .scriptDebug, .disguised, .clusterQuestion:
             true
         default: false
         }

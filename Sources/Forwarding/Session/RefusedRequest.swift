@@ -7,6 +7,7 @@ import RESP
 /// |---|---|
 /// | PUBLISH, SPUBLISH to `__sentinel__:hello` | sentinels trust messages there, which can replace the master |
 /// | CLIENT TRACKING … REDIRECT to a link whose id no client was told | another client might get the messages |
+/// | REPLICAOF, SLAVEOF from a sentinel, or with the master's own address | the sender takes this port for another server, and no master would be left |
 /// | SCRIPT DEBUG YES | Redis 7 forks for it, and the fork's output was seen on other clients' connections |
 /// | SCAN, HSCAN, SSCAN, ZSCAN in a transaction or while subscribed, with a cursor that may be another server's | keys would be missed |
 /// | any of these in disguise (``CommandWord``) | the same |
@@ -15,6 +16,8 @@ import RESP
 /// https://redis.io/docs/latest/commands/client-tracking/
 enum RefusedRequest: Equatable {
     case sentinelHello
+    case roleChangeBySentinel
+    case selfFollowing
     case redirect
     case forkingDebugger
     /// Redis may read an option of CLIENT TRACKING differently than it looks.
@@ -68,6 +71,7 @@ enum RefusedRequest: Equatable {
             if CommandWord.equals(argument.span, "REDIRECT") { return .redirect }
         }
         let name = arguments[0]
+        if CommandWord.equals(name.span, "REPLICAOF") || CommandWord.equals(name.span, "SLAVEOF") { return .selfFollowing }
         if CommandWord.equals(name.span, "SCRIPT") { return .forkingDebugger }
         return nil
     }
@@ -75,6 +79,8 @@ enum RefusedRequest: Equatable {
     private var reason: StaticString {
         switch self {
         case .sentinelHello: "__sentinel__:hello is the channel of the sentinels; no client may publish to it"
+        case .roleChangeBySentinel: "this is Mastergate's port, where no sentinel may change a role; see `mastergate doctor`"
+        case .selfFollowing: RoleChange.selfFollowing
         case .redirect: "The client ID you want redirect to does not exist, or is not that of a client that has asked for it here by CLIENT ID"
         case .forkingDebugger: "SCRIPT DEBUG YES forks Redis, and what the fork writes reaches others; use SYNC, or connect to Redis itself"
         case .cursor: "this cursor cannot be used in a transaction, nor while the client is sent messages; start again at 0"

@@ -1,3 +1,4 @@
+import Bytes
 import RESP
 
 /// The rules that all RESP clients of one service on one loop share.
@@ -31,6 +32,8 @@ public final class SessionRules {
     public var hasRoomForLinks: (_ identity: Int) -> Bool = { _ in false }
     /// Returns whether there is memory to keep a copy of a large request, for a failover.
     public var hasRoomForCopies: () -> Bool = { true }
+    /// Returns whether an address leads to the clients' master; nil while that is being found out.
+    public var leadsToMaster: (Endpoint) -> Bool? = { _ in false }
 
     /// - Parameter authentication: nil if the proxy has no password for clients; AUTH then goes to Redis.
     public init(

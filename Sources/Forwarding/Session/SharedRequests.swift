@@ -57,6 +57,11 @@ struct SharedRequests {
             }
         }
         guard session.inFlight == 0 || request.kind == .scan else { return .wait }
+        if request.kind == .changesRole,
+            let step = RoleChange.step(for: request, by: session.state.name, rules, refuse: { .answer($0.reply, end: end) })
+        {
+            return step
+        }
         if let translation = request.translation {
             return .translate(translation, request.encoded, end: end)
         }

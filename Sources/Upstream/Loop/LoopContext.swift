@@ -55,6 +55,7 @@ public final class LoopContext {
     var poolsHoldingWrites = 0
     /// The link ids that clients of any loop know, by pool.
     public var knownLinkIDs: [KnownLinkIDs] = []
+    package private(set) lazy var replicationTargets = ReplicationTargets(self)
     /// The keys that any pool answers from memory; nil for none.
     public internal(set) var watchedKeys: WatchedKeys?
     /// The clients of all fronts.
