@@ -50,15 +50,8 @@ public struct AccessToken: Sendable, Equatable {
         return unlimited == self ? nil : unlimited
     }
 
-    /// Is equal for tokens whose rights differ only in the names of their keys, channels, databases and users.
-    public var kindOfRights: String {
-        let rule: CommandRule = rules.last ?? CommandRule()
-        let commands = CommandRule(range: rule.range, isDirect: rule.isDirect, allowed: rule.allowed, denied: rule.denied)
-        let limits: [Bool] = [
-            isReadOnly, rule.keyPatterns != nil, rule.channelPatterns != nil, rule.databases != nil, rule.onlySelectsDatabase, rule.redisUser != nil,
-        ]
-        return commands.text(showsLogin: false) + String(limits.map { $0 ? "1" : "0" })
-    }
+    /// Is equal for tokens whose rights are of one ``CommandRule/kind``.
+    public var kindOfRights: String { "\(isReadOnly) \(rules.last?.kind ?? "")" }
 
     /// Returns the login by which the rules know a token. Logins of HTTP Basic have the form `user:password`, and none starts
     /// with a NUL.

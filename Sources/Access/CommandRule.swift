@@ -53,6 +53,14 @@ public struct CommandRule: Sendable, Equatable {
         self.onlySelectsDatabase = onlySelectsDatabase
     }
 
+    /// Is equal for rules that differ only in which networks, logins, keys, channels, databases and users they name.
+    public var kind: String {
+        let parts: [Bool] = [
+            range != nil, isDirect, login != nil, keyPatterns != nil, channelPatterns != nil, databases != nil, onlySelectsDatabase, redisUser != nil,
+        ]
+        return CommandRule(allowed: allowed, denied: denied).text(showsLogin: false) + String(parts.map { $0 ? "1" : "0" })
+    }
+
     /// The same rule without its `+` words.
     public var withoutAllowances: CommandRule {
         CommandRule(

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Warnings about access") struct AccessReviewTests {
     private static let network = "client.allow: [10.0.0.0/8]\n"
-    private static let shop = "pools.data.servers: r:1\nservices.shop: {routes: [{pool: data}], client: {password: secret}}\n"
+    private static let shop = "pools.data.servers: r:1\nservices: {shop: {routes: [{pool: data}], client: {password: secret}}}\n"
 
     private func load(_ yaml: String, environment: [String: String] = [:], flags: [(String, String)] = []) throws -> LoadedSettings {
         let text = yaml.contains("pools") || yaml.contains("upstream:") ? yaml : "upstream: r:1\n" + yaml
@@ -21,7 +21,7 @@ import Testing
             ("http.token: secret", "client.password"), ("http.password: secret", "client.password"), (shop, "http.password"),
             ("listen: {tls_address: ':6380', tls_cert: c, tls_key: k, tls_client_ca: a}", "client.password"),
             ("listen.address: 'off'\nhttp.acl: ['-debug', 'auth=user:secret +*']", "http.password"),
-            ("pools: {a: {servers: 'r:1'}, b: {servers: 'r:2', password: secret}}", "http.password"),
+            ("pools: {a: {servers: 'r:1'}, b: {servers: 'r:2', password: secret}}", "client.password"),
         ])
     func openData(guards: String, cure: String) throws {
         let found = warnings(try load(Self.network + guards))
@@ -44,6 +44,8 @@ import Testing
             ("http: {token: t, read_only_token: t}", "http.read_only_token: changes nothing"),
             ("listen.address: 'off'\nhttp.allow: ['0.0.0.0/0', '::/0']\n" + network, "client.allow: changes nothing"),
             ("listen: {tls_cert: c, tls_key: k, tls_client_ca: a}", "listen.tls_address needs a restart"),
+            ("client.password: p\nhttp.acl: ['ip=10.0.0.0/8 auth=admin:a +* -flushall']", "FLUSHALL from other networks"),
+            ("client.password: p\nhttp.read_only_token: p", "is also a password"),
             ("listen.sentinel_password: p", "listen.sentinel_password: changes nothing"),
             ("admin: {address: ':9379', allow: [10.0.0.0/8], commands_allow: [10.0.0.0/8], token: t}", "admin.token: changes nothing"),
             ("client.allow: [10.1.0.0]", "Write 10.1.0.0/16"), ("client.allow: [0.0.0.0]", "Write 0.0.0.0/0"),
@@ -57,8 +59,10 @@ import Testing
         "sound settings get no warning",
         arguments: [
             network, "client.allow: ['0.0.0.0/0', '::/0']", network + "client.password: p\nredis.password: r\nhttp.token: t",
-            "client.password: p\nhttp.acl: ['auth=reader:r -*', 'auth=reader:r +get']", "http.acl: ['-monitor', '-hgetall', '&news', 'db=0']",
+            "client.password: p\nhttp.acl: ['auth=reader:r -*', 'auth=reader:r +get']", "http.acl: ['-hgetall', '&news', 'db=0']",
+            "http.acl: ['-monitor']",
             network + "listen.address: 'off'\nredis.password: r\nhttp: {acl: ['+ping', 'auth=app:a +*'], acl_default: deny}",
+            "client.password: p\nhttp.acl: ['auth=admin:a -*', 'ip=10.0.0.0/8 auth=admin:a +* -flushall']",
             "http: {read_only_token: t, acl: ['+scan -ttl']}", network + "redis: {watch_user: w, watch_password: p}",
         ])
     func sound(guards: String) throws { #expect(warnings(try load(guards)) == []) }

@@ -24,6 +24,11 @@ struct GatewayAudience {
         case direct(IPAddress)
         case behindWebServer(IPAddress)
 
+        func isInRange(of rule: CommandRule) -> Bool {
+            guard let range = rule.range else { return true }
+            return address.map(range.contains) ?? false
+        }
+
         var address: IPAddress? {
             switch self {
             case .unixSocket: nil

@@ -6,22 +6,22 @@ import Settings
 struct IdleGuards {
     /// The settings that make one guard, and the lines that put the guard in force.
     private static let cures: [(keys: [SettingKey], cure: String)] = [
-        ([.clientPassword, .clientPasswords], "Remove http.password or the services' own passwords, which take its place"),
-        ([.httpPassword, .httpPasswords], "It needs a port in http.address whose service has no password of its own"),
+        ([.clientPassword, .clientPasswords], "it needs a port without http.password or a service's own password, which take its place"),
+        ([.httpPassword, .httpPasswords], "it needs a port in http.address whose service has no password of its own"),
         ([.httpToken], tokenCure),
         ([.httpReadOnlyToken], tokenCure),
         ([.httpTokens], tokenCure),
-        ([.clientAllow], "It needs a port that other machines reach, without listen.allow or http.allow, which take its place"),
-        ([.listenAllow], "It needs a port that other machines reach, such as `listen.address: \":6379\"`"),
-        ([.httpAllow], "It needs a port that other machines reach, such as `http.address: \":7379\"`"),
-        ([.httpForwardedAllow], "It needs a port in http.address, and an allowlist that admits the addresses of http.trusted_proxies"),
-        ([.listenTLSClientCA], "It needs a port with TLS, such as `listen.tls_address: \":6380\"`"),
-        ([.httpTLSClientCA], "It needs a port with TLS, such as `http.tls_address: \":7443\"`"),
-        ([.listenSentinelPassword], "It needs `listen.sentinel: \":26379\"`. The password of your own sentinels belongs in sentinel.password"),
-        ([.adminAllow], "It needs a port that other machines reach, such as `admin.address: \":9379\"`"),
-        ([.adminToken], "It needs a port in admin.address, and clients outside admin.commands_allow"),
+        ([.clientAllow], "it needs a port that other machines reach, without listen.allow or http.allow, which take its place"),
+        ([.listenAllow], "it needs a port that other machines reach, such as `listen.address: \":6379\"`"),
+        ([.httpAllow], "it needs a port that other machines reach, such as `http.address: \":7379\"`"),
+        ([.httpForwardedAllow], "it needs a port in http.address, and an allowlist that admits the addresses of http.trusted_proxies"),
+        ([.listenTLSClientCA], "it needs a port with TLS, such as `listen.tls_address: \":6380\"`"),
+        ([.httpTLSClientCA], "it needs a port with TLS, such as `http.tls_address: \":7443\"`"),
+        ([.listenSentinelPassword], "it needs `listen.sentinel: \":26379\"`. The password of your own sentinels belongs in sentinel.password"),
+        ([.adminAllow], "it needs a port that other machines reach, such as `admin.address: \":9379\"`"),
+        ([.adminToken], "it needs a port in admin.address, and clients outside admin.commands_allow"),
     ]
-    private static let tokenCure: String = "It needs a port in http.address, `http.dialect: mastergate`, and a secret that no other token has"
+    private static let tokenCure: String = "it needs a port in http.address, `http.dialect: mastergate`, and a secret that no other token has"
     static let problem: String = "changes nothing in who may do what"
 
     private let loaded: LoadedSettings
@@ -34,7 +34,7 @@ struct IdleGuards {
     }
 
     var gaps: [SettingsError] {
-        let ofSettings: [SettingsError?] = [unjudgedClients] + Self.cures.map(gap)
+        let ofSettings: [SettingsError?] = [unjudgedClients, writingReader] + Self.cures.map(gap)
         return ofSettings.compactMap(\.self) + IdleRules(loaded, table.audiences).gaps + unreachedServices
     }
 
@@ -42,7 +42,7 @@ struct IdleGuards {
         guard let key = keys.first(where: loaded.isWritten), !admitsEverybody(key), !table.differs(under: loaded.fronts(without: keys)) else {
             return nil
         }
-        return .gap(loaded.resolved.source(of: key), key: key.path, "\(Self.problem). \(cure)")
+        return .gap(loaded.resolved.source(of: key), key: key.path, "\(Self.problem). Unless another guard does the same, \(cure)")
     }
 
     /// Returns whether the operator has said that the setting is no guard.
@@ -69,6 +69,16 @@ struct IdleGuards {
             .standard, key: SettingKey.httpTrustedProxies.path,
             "the allowlist judges only the web server, so it admits every client of that server. "
                 + "To judge those clients too, add \(trust)`http.forwarded_allow: [\(list)]`")
+    }
+
+    /// Sent as the password, the same secret may write.
+    private var writingReader: SettingsError? {
+        let gateway: Settings.Gateway = settings.http.gateway
+        guard let token = gateway.readOnlyToken,
+            [settings.http.credentials, settings.listen.credentials].contains(where: { $0?.passwords.contains(token) ?? false })
+        else { return nil }
+        let key: SettingKey = .httpReadOnlyToken
+        return .gap(loaded.resolved.source(of: key), key: key.path, "is also a password, which may write. Give the token a secret of its own")
     }
 
     private var unreachedServices: [SettingsError] {

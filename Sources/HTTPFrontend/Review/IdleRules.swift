@@ -4,6 +4,9 @@ import Settings
 
 /// Does what ``IdleGuards`` does, for each rule of `http.acl` and for the rights of each token.
 struct IdleRules {
+    /// Each rule is tried beside all others, and a reload must not hold up the watch.
+    private static let singlyJudgedMax: Int = 64
+
     private let loaded: LoadedSettings
     private let audiences: [GatewayAudience]
     private let http: Settings.HTTP
@@ -20,11 +23,17 @@ struct IdleRules {
         // A rule that only tokens pass needs no second warning, and none at all if the operator lets tokens do so.
         let isLiftKnown: Bool = lifted != nil || http.gateway.tokenRights == .replace
         let judged: [GatewayAudience] = audiences + (isLiftKnown ? audiences.map { $0.under(narrowed) } : [])
-        let ofRules: [SettingsError?] = acl.rules.indices.map { index in problem(ofRule: index, judged).map { gap(.httpACL, $0) } }
+        let ofRules: [SettingsError?] = judgedRules.map { index in problem(ofRule: index, judged).map { gap(.httpACL, $0) } }
         return ([lifted, idleDefault(judged)] + ofRules).compactMap(\.self) + idleTokenRights
     }
 
     private func gap(_ key: SettingKey, _ message: String) -> SettingsError { .gap(loaded.resolved.source(of: key), key: key.path, message) }
+
+    /// The first rules, and one of each further kind.
+    private var judgedRules: [Int] {
+        var kinds: Set<String> = []
+        return acl.rules.indices.filter { kinds.insert(acl.rules[$0].kind).inserted || $0 < Self.singlyJudgedMax }
+    }
 
     private var narrowed: Settings.HTTP {
         var narrowed: Settings.HTTP = http
@@ -46,7 +55,9 @@ struct IdleRules {
 
     private func idleDefault(_ judged: [GatewayAudience]) -> SettingsError? {
         guard !acl.allowsByDefault, !judged.contains(where: { compare($0, with: CommandAccess(rules: acl.rules)).differs }) else { return nil }
-        return gap(.httpACLDefault, "\(IdleGuards.problem). Remove the rule that decides about every command for everybody, or this setting")
+        return gap(
+            .httpACLDefault,
+            "\(IdleGuards.problem). Other guards already decide about every command of every client, so check them, or remove this setting")
     }
 
     private func problem(ofRule index: Int, _ judged: [GatewayAudience]) -> String? {
@@ -62,8 +73,12 @@ struct IdleRules {
         let name: String = "rule \(index + 1)"
         guard !audiences.isEmpty else { return "\(name) \(IdleGuards.problem). Rules hold only for HTTP, and http.address is off" }
         let listsCommands: Bool = !rule.allowed.isEmpty && !rule.allowed.contains(.every)
-        let denial = CommandRule(range: rule.range, isDirect: rule.isDirect, login: rule.login, denied: [.every])
-        let cure: String = "To allow only the listed commands, put the rule `\(denial.text(showsLogin: false))` before it"
+        let denial = CommandRule(range: rule.login == nil ? rule.range : nil, isDirect: rule.isDirect, login: rule.login, denied: [.every])
+        let place: String = rule.login == nil ? "it" : "the first rule of that login, with its password in place of the stars"
+        let cure: String = "To allow only what the rule names, put the rule `\(denial.text(showsLogin: false))` before \(place)"
+        if let command = commandOutsideNetworks(ofLoginIn: rule, refusedBy: denial) {
+            return "the login of \(name) may also run \(command) from other networks. \(cure)"
+        }
         if listsCommands, rule.login != nil, acl.allowsByDefault {
             // Such a rule lets its login past the gateway's password.
             let enforced: [RightsComparison] = comparisons(with: [denial] + acl.rules, at: audiences.filter(\.asksForLogin))
@@ -77,8 +92,23 @@ struct IdleRules {
         guard !matters(replacedBy: []) else { return nil }
         let allowsInVain: Bool = rule.denied.isEmpty && !rule.allowed.isEmpty && acl.allowsByDefault
         let advice: String =
-            allowsInVain ? "To refuse what no rule allows, add `http.acl_default: deny`" : "Later rules win, so move the rule down, or remove it"
+            allowsInVain
+            ? "To refuse what no rule allows, add `http.acl_default: deny`"
+            : "If a later rule undoes it, move it down. If another does the same, remove one"
         return "\(name) \(IdleGuards.problem). \(advice)"
+    }
+
+    /// A login that any rule names passes the gateway's password from every address.
+    private func commandOutsideNetworks(ofLoginIn rule: CommandRule, refusedBy denial: CommandRule) -> String? {
+        guard let secret = rule.login, rule.range != nil else { return nil }
+        let own: [CommandRule] = acl.rules.filter { $0.login == secret }
+        var enforced: Settings.HTTP = http
+        enforced.gateway.acl = CommandAccess(rules: [denial])
+        let login = GatewayAudience.Login(name: "auth=", secret: secret.revealedBytes)
+        let outside: [RightsComparison] = audiences.filter(\.asksForLogin).map { audience in
+            RightsComparison(audience, with: enforced, logins: [login]) { !own.contains(where: $0.isInRange) }
+        }
+        return outside.compactMap(\.excess).first?.command
     }
 
     /// - Parameter rule: nil to compare the rights of all clients.
@@ -86,7 +116,7 @@ struct IdleRules {
         var other: Settings.HTTP = audience.http
         other.gateway.acl = acl
         let logins: [GatewayAudience.Login]? = rule?.login.map { [GatewayAudience.Login(name: "auth=", secret: $0.revealedBytes)] }
-        return RightsComparison(audience, with: other, logins: logins, within: rule?.range)
+        return RightsComparison(audience, with: other, logins: logins) { rule.map($0.isInRange) ?? true }
     }
 
     private var idleTokenRights: [SettingsError] {

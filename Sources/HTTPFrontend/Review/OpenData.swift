@@ -19,9 +19,10 @@ struct OpenData {
         let http: [Entrance] = table.httpEntrances.filter { openKinds.contains($0.kind) }
         guard !resp.isEmpty || !http.isEmpty else { return [] }
         let logins: [String: String] = loginsByData
-        // client.password closes the HTTP ports too.
+        // client.password closes the HTTP ports too. With http.password alone, an open Redis port would be the next gap.
         let gap: SettingsError? =
-            gap(at: resp, "redis", closedBy: .clientPassword, logins) ?? gap(at: http, "http", closedBy: .httpPassword, logins)
+            gap(at: resp, "redis", closedBy: .clientPassword, logins) ?? gap(
+                at: http, "http", closedBy: resp.isEmpty ? .httpPassword : .clientPassword, logins)
             ?? openedLoopback(among: http)
         return gap.map { [$0] } ?? []
     }

@@ -14,15 +14,15 @@ struct RightsComparison {
 
     /// - Parameters:
     ///   - logins: those to compare; nil for one of each kind.
-    ///   - range: the addresses to compare; nil for all.
-    init(_ audience: GatewayAudience, with settings: Settings.HTTP, logins: [GatewayAudience.Login]? = nil, within range: CIDRRange? = nil) {
+    ///   - isCompared: chooses among the addresses.
+    init(
+        _ audience: GatewayAudience, with settings: Settings.HTTP, logins: [GatewayAudience.Login]? = nil,
+        where isCompared: (GatewayAudience.Origin) -> Bool = { _ in true }
+    ) {
         written = audience
         other = audience.under(settings)
         self.logins = logins ?? audience.typicalLogins
-        origins = audience.origins.filter { origin in
-            guard let range else { return true }
-            return origin.address.map(range.contains) ?? false
-        }
+        origins = audience.origins.filter(isCompared)
     }
 
     var differs: Bool {
