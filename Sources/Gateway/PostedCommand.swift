@@ -24,7 +24,8 @@ enum PostedCommand {
         let first: [UInt8] = segments.first ?? []
         // A renamed command is in nobody's table. It is usually written in capitals, and a prefix is not.
         let mayBeRenamed: Bool = segments.count > 1 && first != first.map(ASCII.lowercased)
-        let inner: ArraySlice<[UInt8]> = segments.dropLast()
+        // Behind a final slash stands an empty argument.
+        let inner: ArraySlice<[UInt8]> = segments.dropLast(path[path.count - 1] == UInt8(ascii: "/") ? 0 : 1)
         guard !isCommand(first), !mayBeRenamed, segments.count <= segmentsMax, !inner.contains(where: { isInTable($0.span) }) else { return .value }
         let names: [String] = inner.map { String(decoding: $0.map(ASCII.lowercased), as: UTF8.self) }
         return .command(unless: names.filter { !usualPrefixes.contains($0) })

@@ -20,7 +20,7 @@ extension RealServers {
             }
             // A value never runs.
             let behindPrefixes = [
-                "/redis/SET/b", "/api/redis/3/set/b", "/redis/%53ET/b", "/v1/extend/b", "/\(String(repeating: "x", count: 200))/SET/b",
+                "/redis/SET/b", "/redis/SET/", "/api/redis/3/set/b", "/redis/%53ET/b", "/v1/extend/b", "/\(String(repeating: "x", count: 200))/SET/b",
             ]
             for path in ["/SET/b", "/set/b", "/0/SET/b", "/JSON.SET/b", "/json.get", "/RENAMED/b", "/extend/c"] + behindPrefixes {
                 _ = try post(path, "DEL/a")
