@@ -41,6 +41,7 @@ import Testing
     /// Returns in what a client is worse off than in the twin.
     private func harms(_ outcome: IncidentRun.Outcome, beside twin: IncidentRun.Outcome, price: [Exception] = []) -> [String] {
         var harms = outcome.isSettled ? [] : ["there is no one master that all follow"]
+        harms += outcome.lostData.subtracting(twin.lostData).sorted()
         for (client, other) in zip(outcome.clients, twin.clients) {
             let loss = (client.lostCount - other.lostCount) * SteadyWriter.pauseMilliseconds
             // If both twins serve an empty master, each loses as much as it happens to have written.
@@ -56,13 +57,15 @@ import Testing
         return harms
     }
 
-    @Test("no client loses more or waits longer, and one master remains") func twins() {
+    @Test("no client loses more or waits longer, no server loses its data, and one master remains") func twins() {
         var ledCount = 0
         for seed in Self.seeds {
             let incident = Incident(seed: seed)
             let runs = [true, false].map { acts in play(seed: seed, acts: acts) { IncidentRun(incident, in: $0, acts: acts).play() } }
             let harms = harms(runs[0], beside: runs[1], price: price(of: incident))
-            if !harms.isEmpty { Issue.record("STORM_SEED=\(seed), \(incident.event), \(incident.circumstance): \(harms.joined(separator: "; "))") }
+            if !harms.isEmpty {
+                Issue.record("STORM_SEED=\(seed), \(incident.event), \(incident.circumstance), \(incident.sequel): \(harms.joined(separator: "; "))")
+            }
             if Self.seeds.count == 1 { print(incident) }
             ledCount += runs[0].ledCount
         }

@@ -41,8 +41,10 @@ struct Incident {
     let keepsData: Bool
     let masterAwayMilliseconds: Int
     let loadingMilliseconds: Int
+    let sequel: Sequel.Kind
+    let sequelRestartsInstances: Bool
 
-    /// Consecutive seeds go through all pairs of an event and a circumstance, because their numbers have no common divisor.
+    /// Consecutive seeds go through all combinations of event, circumstance and sequel, because their numbers have no common divisor.
     init(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         event = Event.allCases[Int(seed) % Event.allCases.count]
@@ -57,5 +59,7 @@ struct Incident {
         keepsData = random.chance(85)
         masterAwayMilliseconds = random.number(0...(random.chance(30) ? 100 : 2000))
         loadingMilliseconds = random.chance(30) ? random.number(100...600) : 0
+        sequel = Sequel.Kind.allCases[Int(seed) % Sequel.Kind.allCases.count]
+        sequelRestartsInstances = random.chance(40)
     }
 }

@@ -15,6 +15,8 @@ final class IncidentRun {
         /// Whether there is one master in the end, which all sentinels name and all replicas follow.
         let isSettled: Bool
         let ledCount: Int
+        /// What the servers lack after the ``Sequel``.
+        var lostData: Set<String> = []
     }
 
     static let downAfterMilliseconds = 3000
@@ -56,9 +58,20 @@ final class IncidentRun {
         for index in proxies.indices { timeline.after(incident.instances[index].fateMilliseconds) { [self] in inflictFate(on: index) } }
         timeline.run(for: Self.troubleMilliseconds)
         let isSettled = timeline.run(atMost: Self.settlingMilliseconds) { self.isSettled }
-        return Outcome(
+        var outcome = Outcome(
             clients: writers.map { $0.outcome(at: world.rightMaster) },
             isSettled: isSettled, ledCount: proxies.compactMap { $0?.pool.finder?.recorder?.ledCount }.reduce(0, +))
+        guard isSettled else { return outcome }
+        writers = []
+        outcome.lostData = Sequel(world: world, withoutInstances: withoutInstances).play(
+            incident.sequel, restartsInstances: incident.sequelRestartsInstances)
+        return outcome
+    }
+
+    private func withoutInstances(_ work: () -> Void) {
+        proxies.indices.forEach(kill)
+        work()
+        proxies.indices.forEach(start)
     }
 
     private var isSettled: Bool {
@@ -165,6 +178,6 @@ final class IncidentRun {
     private func kill(_ index: Int) {
         timeline.note("instance \(index) dies")
         for thread in proxies[index].take()?.threads ?? [] { thread.process.end() }
-        writers[index].disconnect()
+        writers.dropFirst(index).first?.disconnect()
     }
 }
