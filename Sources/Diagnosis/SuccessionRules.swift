@@ -30,13 +30,14 @@ struct SuccessionRules {
         guard pool.settings.source == .sentinels, !group.replicas.isEmpty else { return }
         let forgetful = ([group.master] + group.replicas).filter { $0.vitals?.hasConfigurationFile == false }.map(\.address)
         guard !forgetful.isEmpty else { return }
+        let limit: String = "Mastergate cannot see such a script, so failover.leader has no effect then."
         list.add(
             .rolesForgotten, .notice,
             "no configuration file keeps the role of \(forgetful.joined(separator: ", ")), so a restart after a failover brings the old role back",
             fix: Fix(
                 Fix.Step.beforeRestart(of: master, in: pool) + [
                     "Start each server from a configuration file that it may write, with replicaof in that file.",
-                    "If that is not possible, let the servers' start script ask the sentinels for the master.",
+                    "If that is not possible, let the servers' start script ask the sentinels for the master, as Bitnami's chart does. \(limit)",
                 ]))
         LeadRules(pool: pool, list: list).noteForgottenRoles(of: forgetful)
     }

@@ -33,7 +33,7 @@ enum Exception: CaseIterable {
         case .holdAcrossReload: ("FollowingTheMaster", "After a reload with other seeds, a hold lasts until the new watch has found the master")
         case .forcedFailover: ("FollowingTheMaster", "`SENTINEL FAILOVER` skips the vote, so that two servers may have the same epoch.")
         case .resetSentinel: ("Troubleshooting", "a sentinel names another master than the majority, or has forgotten the last failover")
-        case .unlistedServer: ("Failover", "an instance reconfigures each server that the sentinels list")
+        case .unlistedServer: ("Failover", "moves that master's replicas, if the sentinels list them")
         case .masterBackInElection: ("QuickFailover", "A master that is back during the election stays, and its clients wait for about a second.")
         case .formerMasterReturns: ("QuickFailover", "A former master that returns takes writes until an instance notices it, for up to 0.3 s.")
         case .unattendedChange: ("QuickFailover", "If no instance with the setting has seen the change and still runs, the sentinels finish it.")
