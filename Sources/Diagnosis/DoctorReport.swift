@@ -86,7 +86,7 @@ package struct DoctorReport {
     /// Nil with `failover.leader: redis`.
     private func wouldLead(_ pool: PoolEvidence) -> Bool? {
         guard pool.settings.redis.leadsFailovers, pool.failsOver else { return nil }
-        let obstacles = [FindingKind.cannotLead, .noMaster, .noReplica].map(\.rawValue)
+        let obstacles = [FindingKind.cannotLead, .noMaster, .noReplica, .proxyListed].map(\.rawValue)
         let lacking = pool.servers.flatMap { $0.missingRights.values.joined() + $0.unknownCommands }
         return !findings.contains { $0.pool == pool.settings.name && obstacles.contains($0.id) }
             && !lacking.contains { $0.purpose == RedisRight.leadPurpose }

@@ -166,9 +166,9 @@ package struct Convergence {
     /// Another server may have got the address. Only a snapshot keeps the history over a restart; without one, the sentinels' connection decides,
     /// because they would demote that process too.
     private func isFormerMaster(_ testimony: ReplicaTestimony, _ situation: Situation) -> Bool {
-        // The leader of a later failover may not have told the sentinels yet.
-        let isSuccessor: Bool = testimony.replication.formerHistoryID == situation.master.historyID
-        return !isSuccessor && (Self.hasFormerHistory(testimony, situation) || situation.monitoredProcesses.contains(testimony.id))
+        // Any other history is that of another group, or of a later failover whose leader has not told the sentinels yet.
+        let hasNoHistory: Bool = testimony.replication.formerHistoryID == nil
+        return Self.hasFormerHistory(testimony, situation) || hasNoHistory && situation.monitoredProcesses.contains(testimony.id)
     }
 
     private static func hasFormerHistory(_ testimony: ReplicaTestimony, _ situation: Situation) -> Bool {

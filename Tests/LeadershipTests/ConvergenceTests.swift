@@ -73,18 +73,19 @@ import Testing
         #expect(group.orders() == [])
     }
 
-    @Test("a master without the former history is demoted only if a sentinel is connected to it, and its replica after that") func stranger() {
+    @Test("a master without a history is demoted only if a sentinel is connected to it, and its replica after that") func stranger() {
         var group = Group(members: [1, 3])
-        group.hears(master(1, process: "new", continuing: "foreign"), replica(3, history: "own", link: "up"))
+        group.hears(master(1, process: "new", continuing: "0"), replica(3, history: "own", link: "up"))
         #expect(group.orders(monitored: ["r1"]) == [])
         #expect(group.orders(monitored: ["new"]) == [endpoint(1)])
         group.hears(replica(1), following: .master)
         #expect(group.orders() == [endpoint(3)])
     }
 
-    @Test("a former master that has been promoted again is left alone") func successor() {
+    @Test("a master of another group, or one that has been promoted again, is left alone", arguments: ["foreign", "present"])
+    func otherHistory(history: String) {
         var group = Group()
-        group.hears(master(1, continuing: "present"))
+        group.hears(master(1, continuing: history))
         #expect(group.orders(monitored: ["r1"]) == [])
     }
 

@@ -125,14 +125,17 @@ final class ChangeFinisher {
         }
         // Only a master's shutdown matters.
         lines[member]?.interest.topics = testimony.replication.isMaster ? [.replication, .process] : .replication
-        convergence.testified(testimony, following: source(of: testimony), askedAt: report.askedAt)
+        guard let source = source(of: testimony) else { return convergence.connectionEnded(to: member, isLost: true) }
+        convergence.testified(testimony, following: source, askedAt: report.askedAt)
     }
 
-    private func source(of member: ReplicaTestimony) -> Convergence.Source {
+    /// Returns nil while the name of its master is not resolved.
+    private func source(of member: ReplicaTestimony) -> Convergence.Source? {
         guard let spelling = member.replication.master else { return .nobody }
         let isListedByMaster: Bool = context.observers[master]?.record.role?.replicaOffsets[member.endpoint] != nil
         guard watch.aliases[spelling] != master, !(isListedByMaster && member.replication.isConnected) else { return .master }
-        return watch.aliases[spelling] == former || formerSpellings.contains(spelling) ? .formerMaster : .other
+        if watch.aliases[spelling] == former || formerSpellings.contains(spelling) || context.isName(spelling, of: former) { return .formerMaster }
+        return former.address != nil && context.knownAddresses(of: spelling).isEmpty ? nil : .other
     }
 
     /// A former master may still be paused for its failover.
@@ -174,7 +177,7 @@ final class ChangeFinisher {
     private func noteRefusal(by member: Endpoint, _ reply: ReplyValue) {
         convergence.refused(by: member)
         context.log.warning(
-            "a server keeps its role until the sentinels correct it: give redis.watch_user, or else redis.user, the rights of `mastergate doctor --acl`",
+            "a server refuses its new role, and is left to the sentinels; `mastergate doctor` names the missing right or command",
             metadata: ["server": "\(member)", "error": "\(reply.errorText ?? "")"])
     }
 }
