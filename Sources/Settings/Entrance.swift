@@ -14,13 +14,13 @@ package struct Entrance {
     /// All that decides about the rights of its clients, besides the passwords themselves.
     package struct Kind: Hashable {
         let isUnixSocket: Bool
-        let isLoopback: Bool
+        let reach: Reach
         let needsCertificate: Bool
         let hasOwnPassword: Bool
     }
 
     package var kind: Kind {
-        Kind(isUnixSocket: isUnixSocket, isLoopback: isLoopback, needsCertificate: needsCertificate, hasOwnPassword: service.credentials != nil)
+        Kind(isUnixSocket: isUnixSocket, reach: reach, needsCertificate: needsCertificate, hasOwnPassword: service.credentials != nil)
     }
 
     /// There may be thousands of services.
@@ -31,7 +31,24 @@ package struct Entrance {
 
     package var needsCertificate: Bool { tls?.requiresClientCertificate ?? false }
     package var isUnixSocket: Bool { addresses.contains { $0.endpoint.unixPath != nil } }
-    package var isLoopback: Bool { addresses.allSatisfy { $0.endpoint.address?.isLoopback == true } }
+    package var isLoopback: Bool { reach != .network }
+    package var reach: Reach { Reach(of: addresses) }
+}
+
+/// From where a client can connect to a port, whatever its allowlist says.
+package enum Reach: Hashable {
+    case loopback(Set<IPAddress.Family>)
+    case network
+
+    package init(of bound: [ListenAddress]) {
+        let local: [IPAddress] = bound.compactMap(\.endpoint.address).filter(\.isLoopback)
+        self = !local.isEmpty && local.count == bound.count ? .loopback(Set(local.map(\.family))) : .network
+    }
+
+    package func contains(_ client: IPAddress) -> Bool {
+        guard case .loopback(let families) = self else { return true }
+        return client.isLoopback && families.contains(client.family)
+    }
 }
 
 extension Settings {

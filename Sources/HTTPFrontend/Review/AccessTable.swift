@@ -133,8 +133,8 @@ package struct AccessTable {
     }
 
     private static func admitted(by allowlist: Allowlist, at bound: [ListenAddress], _ classes: AddressClasses) -> [AddressClasses.Class] {
-        let isLoopback: Bool = !bound.isEmpty && bound.allSatisfy { $0.endpoint.address?.isLoopback == true }
-        return classes.all.filter { allowlist.contains($0.sample) && ($0.sample.isLoopback || !isLoopback) }
+        let reach = Reach(of: bound)
+        return classes.all.filter { allowlist.contains($0.sample) && reach.contains($0.sample) }
     }
 
     /// - Parameter trustsHeader: whether a PROXY header names the client, who can then be anywhere.

@@ -91,7 +91,8 @@ struct GatewayAudience {
     /// A PROXY header can name any address.
     private var reachingClasses: [AddressClasses.Class] {
         guard !http.expectsProxyHeader else { return classes.all }
-        return entrance.isUnixSocket ? [] : entrance.isLoopback ? classes.all.filter(\.sample.isLoopback) : classes.all
+        let reach: Reach = entrance.reach
+        return entrance.isUnixSocket ? [] : classes.all.filter { reach.contains($0.sample) }
     }
 
     /// Whether the settings are those for a web server, even if its word is not taken.
