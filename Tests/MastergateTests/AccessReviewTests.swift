@@ -40,6 +40,8 @@ import Testing
             ("client.password: p\nhttp.acl: ['+* -flushall', 'auth=reader:r +get']", "`auth=reader:******** -*`"),
             ("client.password: p\nhttp.acl: ['ip=10.0.0.0/8 +*']", "`http.acl_default: deny`"),
             ("http: {acl: ['-flushall', '+* -set']}", "rule 1 changes nothing"), ("http: {address: 'off', acl: ['-flushall']}", "only for HTTP"),
+            ("http: {acl: ['ip=10.0.0.0/8 -set']}", "No client of its network"),
+            ("listen: {address: '127.0.0.1:6380', allow: [127.0.0.0/8]}", "listen.allow: changes nothing"),
             ("http: {dialect: webdis, password: p, token: t}", "http.token: changes nothing"),
             ("http: {token: t, read_only_token: t}", "http.read_only_token: changes nothing"),
             ("listen.address: 'off'\nhttp.allow: ['0.0.0.0/0', '::/0']\n" + network, "client.allow: changes nothing"),

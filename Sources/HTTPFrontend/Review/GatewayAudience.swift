@@ -108,6 +108,11 @@ struct GatewayAudience {
         return local + reachingClasses.map { .direct($0.sample) } + proxied
     }
 
+    func admitsNetwork(of rule: CommandRule) -> Bool {
+        guard let range = rule.range, !believesProxy else { return true }
+        return directClasses.contains { range.contains($0.sample) }
+    }
+
     /// Returns the address that the gateway sees; nil if the allowlist closes the connection.
     private func address(of origin: Origin) -> ClientAddress? {
         switch origin {

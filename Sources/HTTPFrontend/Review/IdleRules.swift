@@ -86,6 +86,10 @@ struct IdleRules {
                 return "the login of \(name) may also run \(excess.command), which no rule lists. \(cure)"
             }
         }
+        guard audiences.contains(where: { $0.admitsNetwork(of: rule) }) else {
+            return "\(name) \(IdleGuards.problem). No client of its network reaches the gateway, "
+                + "so check http.address and the allowlist, and http.trusted_proxies behind a web server"
+        }
         if listsCommands, !matters(replacedBy: [rule.withoutAllowances]) {
             return "the list of allowed commands in \(name) \(IdleGuards.problem). \(cure)"
         }
