@@ -12,7 +12,7 @@ struct HoldJudge {
     /// When the latest command, and the latest write, was sent that has been served.
     private(set) var servedAt: Int
     private var writtenAt: Int
-    /// The stalls of single threads, and what had been served before each.
+    /// The stalls of threads, and what had been served before each.
     private var stalls: [(start: Int, end: Int, servedAt: Int)] = []
     /// By client, when it last got a refusal for a command that had itself waited for the whole hold.
     private var holdEnds: [Int: Int] = [:]

@@ -262,10 +262,8 @@ final class Storm {
             let replica = pick(world.servers.filter { $0 !== master })
             replica.host.addresses = IPAddress("10.0.4.\(faults.count)").map { [$0] } ?? []
             replica.restart()
-        case .proxyStalls: watchJudge.stall(proxy.threads, for: milliseconds)
-        case .loopStalls:
-            watchJudge.stall([pick(proxy.threads)], for: milliseconds)
-            holdJudge.threadStalls(during: timeline.now..<timeline.now + milliseconds)
+        case .proxyStalls: stall(proxy.threads, for: milliseconds)
+        case .loopStalls: stall([pick(proxy.threads)], for: milliseconds)
         case .plannedFailover: proxy.operate { $0.planFailover($0.pools.all[0], isForced: true) { _ in } }
         case .pause:
             proxy.operate { $0.pauseAllProcesses(nil) { _ in } }
@@ -284,10 +282,15 @@ final class Storm {
         case .sentinelsNameTheProxy: for each in world.sentinels { each.monitorAnew(Endpoint(host: proxy.host.label, port: proxy.port)) }
         case .scriptRuns:
             if master.isMaster { master.busyUntil = timeline.now + milliseconds }
-            watchJudge.stall(proxy.threads, for: milliseconds / 2)
+            stall(proxy.threads, for: milliseconds / 2)
         case .offsetsAreHidden: for each in world.servers { each.tellsOffset = false }
         case .clientLeaves: leave(pick(clients))
         }
+    }
+
+    private func stall(_ threads: [VirtualSystem.Thread], for milliseconds: Int) {
+        watchJudge.stall(threads, for: milliseconds)
+        holdJudge.threadStalls(during: timeline.now..<timeline.now + milliseconds)
     }
 
     /// Makes one sentinel name other masters in high epochs, and announce promotions as often as it can.
