@@ -73,6 +73,14 @@ import Testing
         #expect(ledCount >= Self.seeds.count / 4)
     }
 
+    @Test("a reload with other sentinels does not end the change that an instance has led") func reloadInChange() throws {
+        let seed: UInt64 = 6449
+        let incident = Incident(seed: seed)
+        try #require(incident.circumstance == .replicaLoads && incident.instances.last?.fate == .reloads)
+        let runs = [true, false].map { acts in play(seed: seed, acts: acts) { IncidentRun(incident, in: $0, acts: acts).play() } }
+        #expect(harms(runs[0], beside: runs[1]) == [])
+    }
+
     @Test("the same holds in a cluster") func clusterTwins() throws {
         var ledCount = 0
         let seeds = Self.seeds.prefix(max(1, Self.seeds.count / 4))

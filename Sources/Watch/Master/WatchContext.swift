@@ -35,6 +35,7 @@ package final class WatchContext: ServerContext {
     /// For a Redis Cluster, those of all its masters.
     package internal(set) var losses = WriteLosses()
     var lastRescue: RescueOutcome?
+    var seenChange: SeenChange?
     /// The restoration that an operator has allowed through this instance.
     var allowedRestore: RestorePermit.Grant?
     unowned let events: any WatchEvents

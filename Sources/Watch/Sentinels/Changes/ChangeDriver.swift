@@ -71,8 +71,14 @@ final class ChangeDriver {
         finisher.take()?.stop()
         // Without a higher epoch there was no failover: the sentinels have been set up anew, or are stale.
         let isFailover: Bool = former.map { claim.epoch > $0.epoch } ?? true
-        guard !context.isReadOnly, isFailover, let replaced = demoted ?? former?.endpoint ?? outgoing else { return }
-        finisher = ChangeFinisher(watch, to: claim.endpoint, from: replaced, isDemoted: demoted != nil)
+        if !context.isReadOnly, isFailover, let replaced = demoted ?? former?.endpoint ?? outgoing {
+            context.seenChange = SeenChange(
+                to: claim, from: replaced, isDemoted: demoted != nil, formerSpellings: watch.replicas.spellings(of: replaced),
+                failoverTimeoutMilliseconds: watch.prospects.failoverTimeoutMilliseconds, now: context.loop.nowMilliseconds)
+        } else if context.seenChange?.master != claim {
+            context.seenChange = nil
+        }
+        finisher = context.seenChange.map { ChangeFinisher(watch, $0) }
     }
 
     /// Follows `failover.leader` and the adopted master.

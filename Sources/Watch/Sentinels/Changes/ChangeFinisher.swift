@@ -21,46 +21,41 @@ final class ChangeFinisher {
 
     private unowned let watch: MasterWatch
     private let context: WatchContext
-    private let master: Endpoint
-    private let former: Endpoint
-    private let isDemoted: Bool
-    /// What its replicas have called the former master.
-    private let formerSpellings: Set<Endpoint>
-    private var convergence: Convergence
+    private let change: SeenChange
     private var lines: [Endpoint: Line] = [:]
     private var masterInterest: ServerInterest?
     /// When the sentinels and the master were last asked for a member that is astray.
     private var askedAt: Int = .min / 2
 
-    init(_ watch: MasterWatch, to master: Endpoint, from former: Endpoint, isDemoted: Bool) {
+    init(_ watch: MasterWatch, _ change: SeenChange) {
         self.watch = watch
-        self.master = master
+        self.change = change
         context = watch.context
-        formerSpellings = watch.replicas.spellings(of: former)
-        self.former = former
-        self.isDemoted = isDemoted
-        let timeout: Int = watch.prospects.failoverTimeoutMilliseconds
-        convergence = Convergence(former: former, isDemoted: isDemoted, failoverTimeoutMilliseconds: timeout, now: context.loop.nowMilliseconds)
     }
 
     private var now: Int { context.loop.nowMilliseconds }
+    private var master: Endpoint { change.master.endpoint }
+    private var former: Endpoint { change.former }
 
-    var isOver: Bool { convergence.isOver(now: now) }
+    var isOver: Bool { change.convergence.isOver(now: now) }
 
     func stop() {
         masterInterest.take()?.cancel()
-        for line in exchange(&lines, with: [:]).values { line.interest.cancel() }
+        for (member, line) in exchange(&lines, with: [:]) {
+            line.interest.cancel()
+            change.convergence.connectionEnded(to: member, isLost: false)
+        }
     }
 
     /// Acts on all that is known. Call it after each report of a sentinel, and from time to time.
     func review() {
         adaptMembers()
-        for (member, line) in lines { line.interest.intervalMilliseconds = convergence.pollMilliseconds(for: member) }
-        guard let strayedAt = convergence.strayedAt else { return }
+        for (member, line) in lines { line.interest.intervalMilliseconds = change.convergence.pollMilliseconds(for: member) }
+        guard let strayedAt = change.convergence.strayedAt else { return }
         let situation: Situation? = situation
-        for member in situation.map({ convergence.orders(in: $0) }) ?? [] { order(member) }
+        for member in situation.map({ change.convergence.orders(in: $0) }) ?? [] { order(member) }
         let isConfirmed: Bool = situation.map { $0.confirmedSince > strayedAt } ?? false
-        if !isConfirmed || convergence.strayedAt != nil && now - strayedAt < Self.reconnectionMilliseconds {
+        if !isConfirmed || change.convergence.strayedAt != nil && now - strayedAt < Self.reconnectionMilliseconds {
             askDeciders(about: strayedAt)
         }
     }
@@ -69,8 +64,8 @@ final class ChangeFinisher {
 
     private func adaptMembers() {
         let all: Set<Endpoint> = Set(watch.replicas.listed.map(\.endpoint))
-        let listed: Set<Endpoint> = context.settings.redis.leadsFailovers ? all : all.filter { isDemoted && $0 == former }
-        convergence.membersListed(listed, calledDown: Set(watch.replicas.all.filter(\.isDown).map(\.endpoint)))
+        let listed: Set<Endpoint> = context.settings.redis.leadsFailovers ? all : all.filter { change.isDemoted && $0 == former }
+        change.convergence.membersListed(listed, calledDown: Set(watch.replicas.all.filter(\.isDown).map(\.endpoint)))
         for member in lines.keys where !listed.contains(member) { lines.removeValue(forKey: member)?.interest.cancel() }
         for member in listed where lines[member] == nil {
             let interest: ServerInterest = context.observers.observe(member, [.replication, .process]) { [weak self] in self?.observed(member, $0) }
@@ -108,25 +103,25 @@ final class ChangeFinisher {
     private func observed(_ member: Endpoint, _ event: ServerInterest.Event) {
         switch event {
         case .answered(let report, _): answered(member, report)
-        case .interrupted: convergence.connectionEnded(to: member, isLost: false)
+        case .interrupted: change.convergence.connectionEnded(to: member, isLost: false)
         case .lost, .overdue:
             lines[member]?.interest.commands = []
-            convergence.connectionEnded(to: member, isLost: true)
+            change.convergence.connectionEnded(to: member, isLost: true)
         }
         review()
     }
 
     private func answered(_ member: Endpoint, _ report: ServerReport) {
-        if lines[member]?.connectionNumber != report.connectionNumber { convergence.connectionEnded(to: member, isLost: false) }
+        if lines[member]?.connectionNumber != report.connectionNumber { change.convergence.connectionEnded(to: member, isLost: false) }
         lines[member]?.connectionNumber = report.connectionNumber
         // The master may be listed under a second address.
         guard let testimony = ReplicaTestimony(member, report), report.identity?.processID != context.observers[master]?.record.id else {
-            return convergence.connectionEnded(to: member, isLost: true)
+            return change.convergence.connectionEnded(to: member, isLost: true)
         }
         // Only a master's shutdown matters.
         lines[member]?.interest.topics = testimony.replication.isMaster ? [.replication, .process] : .replication
-        guard let source = source(of: testimony) else { return convergence.connectionEnded(to: member, isLost: true) }
-        convergence.testified(testimony, following: source, askedAt: report.askedAt)
+        guard let source = source(of: testimony) else { return change.convergence.connectionEnded(to: member, isLost: true) }
+        change.convergence.testified(testimony, following: source, askedAt: report.askedAt)
     }
 
     /// Returns nil while the name of its master is not resolved.
@@ -134,14 +129,16 @@ final class ChangeFinisher {
         guard let spelling = member.replication.master else { return .nobody }
         let isListedByMaster: Bool = context.observers[master]?.record.role?.replicaOffsets[member.endpoint] != nil
         guard watch.aliases[spelling] != master, !(isListedByMaster && member.replication.isConnected) else { return .master }
-        if watch.aliases[spelling] == former || formerSpellings.contains(spelling) || context.isName(spelling, of: former) { return .formerMaster }
+        if watch.aliases[spelling] == former || change.formerSpellings.contains(spelling) || context.isName(spelling, of: former) {
+            return .formerMaster
+        }
         return former.address != nil && context.knownAddresses(of: spelling).isEmpty ? nil : .other
     }
 
     /// A former master may still be paused for its failover.
     private func order(_ member: Endpoint) {
         let unpause: ScriptedQuestions.Script = [ScriptedQuestions.line("CLIENT", "UNPAUSE")]
-        guard !convergence.follows(member) else {
+        guard !change.convergence.follows(member) else {
             return send(ScriptedQuestions.lines(SentinelProtocol.afterRoleChange) + unpause, to: member)
         }
         // If MULTI were refused, the commands behind it would run one by one.
@@ -175,7 +172,7 @@ final class ChangeFinisher {
     }
 
     private func noteRefusal(by member: Endpoint, _ reply: ReplyValue) {
-        convergence.refused(by: member)
+        change.convergence.refused(by: member)
         context.log.warning(
             "a server refuses its new role, and is left to the sentinels; `mastergate doctor` names the missing right or command",
             metadata: ["server": "\(member)", "error": "\(reply.errorText ?? "")"])
