@@ -2,6 +2,7 @@ import RESP
 import Testing
 
 @testable import Proxy
+@testable import Watch
 
 /// What clients meet while the master is gone, and right after, with the real proxy on the virtual clock.
 @Suite("Outages") struct OutageTests {
@@ -176,6 +177,23 @@ import Testing
             PlainClient(of: proxy, in: world).call("BLPOP", "jobs", "1")
             world.timeline.run(for: 11_000)
             #expect(isNoticed() == (setting == "keep"))
+        }
+    }
+
+    @Test("writes are still confirmed after a blocking pop was answered between two routes") func popBetweenRoutes() throws {
+        try withProxy(flags: ["writes-confirm": "replicas"]) { world, proxy in
+            let client = PlainClient(of: proxy, in: world)
+            client.call("BLPOP", "jobs", "1")
+            world.servers[0].process.freeze(for: 100)
+            client.send("BLPOP", "jobs", "1")
+            world.timeline.run(for: 20)
+            proxy.operate { $0.pauseAllProcesses(nil) { _ in } }
+            world.timeline.run(for: 20)
+            proxy.operate { $0.pools.all[0].context.routes.reopen() }
+            world.timeline.run(for: 500)
+            proxy.operate { $0.resume(nil) { _ in } }
+            _ = world.timeline.run(atMost: 20_000) { client.received.count == 2 }
+            #expect(client.call("RPUSH", "later", "value").reply == .integer(1))
         }
     }
 

@@ -317,6 +317,7 @@ public final class UpstreamPool {
         (serversID, lastAddress) = (route.serversID, "\(route.address)")
         noteHeldWrites()
         lastRoute = route
+        confirmation.routeOpened()
         links.routeOpened()
         // First, before waiting clients take all the room that the server has.
         access.masterChanged()

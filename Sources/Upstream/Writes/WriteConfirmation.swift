@@ -77,6 +77,12 @@ public final class WriteConfirmation: TurnEndWorker {
     /// Notes that all links are cut, so that no round for them is awaited.
     func fenced() { (isAsking, isWanted) = (false, false) }
 
+    /// A link that outlasted the fence may have asked for a round of the former route, which the watch never answers.
+    func routeOpened() {
+        isAsking = false
+        reconsider()
+    }
+
     package func answered(_ answer: ConfirmationAnswer) {
         switch answer {
         case .protection(let next):
