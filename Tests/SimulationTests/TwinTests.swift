@@ -18,7 +18,10 @@ import Testing
     /// Returns the exceptions that apply to this incident, beyond those for all.
     private func price(of incident: Incident) -> [Exception] {
         var price: [Exception] = []
-        if !incident.instances.contains(where: { $0.leads && $0.fate == .runs }) {
+        // This event restarts the first instance, whatever its fate, and another one may lead the failover meanwhile.
+        let isFirstAbsent = incident.event == .forcedFailover && incident.instances.dropFirst().contains(where: \.leads)
+        let witnesses = incident.instances.dropFirst(isFirstAbsent ? 1 : 0)
+        if !witnesses.contains(where: { $0.leads && $0.fate == .runs }) {
             price.append(.unattendedChange)
         }
         if incident.event == .plannedFailover, incident.instances[0].fate == .restarts {
