@@ -22,8 +22,7 @@ struct ByteBlock {
         count(capacity)
     }
 
-    /// Enlarges the block. The C library remaps the pages of a large block and copies nothing, so a large block grows as fast as
-    /// a small one.
+    /// Enlarges the block. The C library copies nothing if there is room behind it, or if it is so large that it has pages of its own.
     mutating func grow(to larger: Int) {
         count(-capacity)
         start = Self.memory(start, larger)

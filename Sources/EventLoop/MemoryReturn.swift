@@ -1,16 +1,35 @@
 import CLibevent
 
-/// How unused memory is returned to the system.
-public enum MemoryReturn {
-    /// Blocks of this size or more have their own pages, which are returned to the system when the block is freed.
-    private static let ownPagesBytes = 256 << 10
-    /// Free memory at the end of the heap above this size is returned.
-    private static let heapEndBytes = 1 << 20
+/// How freed memory goes back to the system. Under a steady load it is reused instead, because the kernel clears each new page, which
+/// costs more than passing the page's bytes on.
+///
+/// Source: mallopt(3) and malloc_trim(3).
+public struct MemoryReturn: Sendable {
+    /// The C library accepts no higher limit for blocks from the heap than half of the upper bound.
+    private static let keptBytesRange: ClosedRange<Int> = (512 << 10)...(64 << 20)
+    /// The C library shortens a thread's heap only when that thread frees a block of 64 KB or more.
+    private static let triggerBytes: Int = 128 << 10
 
-    /// Makes the C library return large blocks to the system as soon as they are freed. By default it raises that threshold up to
-    /// 32 MB and keeps such blocks; with several threads the process then takes twice what it uses (mallopt(3)).
-    public static func beginAtOnce() {
-        mallopt(M_MMAP_THRESHOLD, Int32(ownPagesBytes))
-        mallopt(M_TRIM_THRESHOLD, Int32(heapEndBytes))
+    private let keptBytes: Int
+
+    /// - Parameter keptBytes: the free memory that a thread may keep at the end of its heap.
+    public init(keptBytes: Int) { self.keptBytes = min(max(keptBytes, Self.keptBytesRange.lowerBound), Self.keptBytesRange.upperBound) }
+
+    /// Returns the free end of the calling thread's heap, and sets how much all threads keep from now on.
+    public func trimOwnHeap() {
+        guard Simulation.current == nil else { return }
+        mallopt(M_MMAP_THRESHOLD, Int32(keptBytes / 2))
+        mallopt(M_TRIM_THRESHOLD, Int32(Self.keptBytesRange.lowerBound))
+        let block: UnsafeMutableRawPointer? = malloc(Self.triggerBytes)
+        // The compiler would remove an allocation that nothing looks at.
+        _ = malloc_usable_size(block)
+        free(block)
+        mallopt(M_TRIM_THRESHOLD, Int32(keptBytes))
+    }
+
+    /// Returns the free pages between the used blocks of all threads.
+    public static func trimGaps() {
+        guard Simulation.current == nil else { return }
+        malloc_trim(0)
     }
 }

@@ -65,6 +65,8 @@ struct SentRequests: ~Copyable {
     mutating func pieceSent(_ piece: Span<UInt8>, restBytes: Int) {
         guard isLastBegun, count > 0 else { return }
         if hasAllPieces, max(0, restBytes) <= bytesMax - bytes.count - pieces.count - piece.count {
+            // Growing piece by piece would copy the beginning again.
+            _ = pieces.place(for: piece.count + max(0, restBytes))
             piece.withUnsafeBytes { pieces.append($0) }
         } else {
             pieces.removeAll()

@@ -35,6 +35,7 @@ final class Worker {
     private var meter: LoadMeter?
     private var sweepTimer: LoopTicker?
     private var dormancy: Dormancy
+    private var trimmer = MemoryTrimmer()
     /// The clients that have come while the loop wakes.
     private var arrivals: [(socket: AcceptedSocket, front: Front, service: Int)] = []
     private var sweepCount = 0
@@ -391,6 +392,7 @@ final class Worker {
         context.demand = .fading
         guard context.releaseUnusedLinks() else { return }
         dormancy.linksReleased()
+        trimmer.trim(context)
         context.demand = .none
         loop.sleepLimitMilliseconds = .max
         control.loop(context.index, isDormantWith: snapshot())
@@ -403,6 +405,7 @@ final class Worker {
         let now = loop.nowMilliseconds
         context.checkMemory()
         if context.memory.isExceeded { context.evict() }
+        trimmer.sweep(context, now: now)
         context.notices.timePassed(now: now)
         context.newcomers.timePassed(now: now)
         context.traffic.timePassed(now: now)

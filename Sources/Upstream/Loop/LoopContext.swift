@@ -34,7 +34,7 @@ public final class LoopContext {
     public let loop: EventLoop
     /// The loop's index, and the number of worker loops.
     public let index: Int
-    let loopCount: Int
+    public let loopCount: Int
     public let files: OpenFiles
     public let log: Logger
     package weak var events: (any LoopEvents)?
@@ -142,6 +142,9 @@ public final class LoopContext {
         if sideThread == nil { sideThread = SideThread.start(index) }
         return sideThread?.mailbox
     }
+
+    /// Nil unless that thread has been needed.
+    public var runningSideMailbox: Mailbox<SideThread>? { sideThread?.mailbox }
 
     /// Frees `value` on another thread, because freeing much memory takes a while.
     public func discard<Value>(_ value: consuming Value) {

@@ -21,7 +21,7 @@ public struct MemoryBounds {
     private static let processSharePercent = 92
 
     /// Nil if there is no limit.
-    let maxBytes: Int?
+    public let maxBytes: Int?
     /// Nil if the cgroup has no limit.
     private let processBytesMax: Int?
     private let unfinishedBytesMax: Int
@@ -49,7 +49,7 @@ public struct MemoryBounds {
     public var isExceeded: Bool { maxBytes.map { HeldMemory.bytes > $0 + $0 / 16 } ?? false }
 
     /// Whether memory may be used for what clients can do without: less than half of the limit is held.
-    var isPlentiful: Bool { mayHold(HeldMemory.bytes) }
+    public var isPlentiful: Bool { mayHold(HeldMemory.bytes) }
 
     /// Returns whether `bytes` more may be held.
     public func mayHold(_ bytes: Int) -> Bool { !isProcessLarge && maxBytes.map { HeldMemory.bytes + bytes <= $0 } ?? true }
