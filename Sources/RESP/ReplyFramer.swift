@@ -76,6 +76,10 @@ public struct ReplyFramer: Sendable {
         while index < end {
             switch phase {
             case .marker:
+                if left > 1, !outer.isEmpty {
+                    index = skipWholeElements(bytes, from: index)
+                    guard index < end else { return .incomplete }
+                }
                 begin(bytes[index])
                 index &+= 1
                 guard Self.isMarker(current) else { return .malformed(ReplyError(.unknownMarker(current))) }
@@ -125,6 +129,18 @@ public struct ReplyFramer: Sendable {
         return .incomplete
     }
 
+    /// Counts the complete lines and strings of an aggregate, except for its last element. Returns the offset after them.
+    private mutating func skipWholeElements(_ bytes: Span<UInt8>, from start: Int) -> Int {
+        var index = start
+        var count = left
+        while count > 1, index < bytes.count, let end = Self.wholeReply(bytes, from: index) {
+            index = end
+            count &-= 1
+        }
+        left = count
+        return index
+    }
+
     /// Returns the end of the reply at `start` if it is a complete line or string, as most are; otherwise nil.
     @inline(__always)
     public static func wholeReply(_ bytes: Span<UInt8>, from start: Int) -> Int? {
@@ -152,7 +168,7 @@ public struct ReplyFramer: Sendable {
 
     /// Returns the end of the array or push at `start` if it is complete, short and made of lines and strings, like the replies
     /// to EXEC and BLPOP and all pub/sub messages; otherwise nil.
-    private static func wholeShortArray(_ bytes: Span<UInt8>, from start: Int) -> Int? {
+    public static func wholeShortArray(_ bytes: Span<UInt8>, from start: Int) -> Int? {
         guard bytes[start] == UInt8(ascii: "*") || bytes[start] == UInt8(ascii: ">"), start &+ 3 < bytes.count,
             bytes[start &+ 2] == ASCII.carriageReturn, bytes[start &+ 3] == ASCII.lineFeed
         else { return nil }
