@@ -412,7 +412,6 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     // MARK: Replies
 
     var replyTaking: ReplyTaking { .together }
-    var hasRepliesOfUsualSize: Bool { session.isProven }
 
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         guard link === dispatcher.link else { return }

@@ -139,7 +139,6 @@ final class MemoryClient: FrontConnection, RouterClient, MasterWaiter {
     var service: Int { 0 }
     var replyTaking: ReplyTaking { .together }
     var hasEnded: Bool { false }
-    var hasRepliesOfUsualSize: Bool { true }
     var heldBytes: Int { 0 }
     func receivesLargeReply(from link: SharedLink) {}
     func linkGaveUpWaiting(_ link: SharedLink) {}

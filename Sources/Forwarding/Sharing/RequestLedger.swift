@@ -234,44 +234,36 @@ public struct RequestLedger: ~Copyable {
     ///
     /// For a link that one command holds up while the server answers on others.
     ///
-    /// - Parameter isWanted: whether to do this for an owner.
-    public mutating func handOverReads(_ kinds: CommandKinds, where isWanted: (Owner) -> Bool = { _ in true }) -> [(
-        owner: Owner, requests: [[UInt8]]
-    )] {
+    /// - Parameters:
+    ///   - ownersMax: limits it to the last ones, who would wait longest.
+    ///   - isWanted: whether to do this for an owner.
+    public mutating func handOverReads(
+        _ kinds: CommandKinds, ownersMax: Int = .max, where isWanted: (Owner) -> Bool = { _ in true }
+    ) -> [(owner: Owner, requests: [[UInt8]])] {
         guard keepsRequests else { return [] }
-        var places: [Owner: Int] = [:]
-        var all: [(owner: Owner, requests: [[UInt8]])] = []
-        var others: Set<Owner> = [.nobody]
-        var offset = 0
+        var owners: [Owner] = []
+        var otherCounts: [Owner: Int] = [:]
         for index in 0..<used {
             let entry = ring[(head + index) & mask]
-            let bytes = requests.withSpan { span in
-                var copy: [UInt8] = []
-                copy.append(span, in: min(offset, span.count)..<min(offset + Int(entry.byteCount), span.count))
-                return copy
+            if otherCounts[entry.owner] == nil {
+                owners.append(entry.owner)
             }
-            offset += Int(entry.byteCount)
-            let kept = KeptRequest.all(in: bytes.span).dropFirst(Int(entry.answered))
-            guard isWanted(entry.owner), kept.count == Int(entry.left),
-                kept.allSatisfy({ [.read, .scan].contains(KeptRequest.kind(of: $0.span, kinds)) })
-            else {
-                others.insert(entry.owner)
-                continue
-            }
-            if let place = places[entry.owner] {
-                all[place].requests += kept
-            } else {
-                places[entry.owner] = all.count
-                all.append((entry.owner, Array(kept)))
+            // A transaction has more commands than it counts as, so it must never come down to 0.
+            otherCounts[entry.owner, default: 0] += Int(entry.left) + Int(entry.transactionReplies)
+        }
+        forEachRequest(countMax: .max / 2) { owner, request, frame in
+            let kind = Request(frame, in: request, kinds).kind
+            if kind == .read || kind == .scan {
+                otherCounts[owner]? -= 1
             }
         }
-        all.removeAll { others.contains($0.owner) }
-        let taken = Set(all.map(\.owner))
-        for index in 0..<used {
-            let place = (head + index) & mask
-            if taken.contains(ring[place].owner) { ring[place].owner = .nobody }
+        let readers = owners.filter { $0 != .nobody && otherCounts[$0] == 0 && isWanted($0) }.suffix(ownersMax)
+        var reads: [Owner: [[UInt8]]] = Dictionary(uniqueKeysWithValues: readers.map { ($0, []) })
+        forEachRequest(countMax: .max / 2) { owner, request, _ in reads[owner]?.append([UInt8](request)) }
+        for index in 0..<used where reads[ring[(head + index) & mask].owner] != nil {
+            ring[(head + index) & mask].owner = .nobody
         }
-        return all
+        return readers.map { ($0, reads[$0] ?? []) }
     }
 
     /// Returns whether only reads are in flight, and `isThere` is false for all their owners.

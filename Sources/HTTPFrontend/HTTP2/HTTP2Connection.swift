@@ -302,6 +302,5 @@ extension HTTP2Connection: FrontConnection {
     func receivesLargeReply(from link: SharedLink) {}
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {}
     func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) {}
-    var hasRepliesOfUsualSize: Bool { true }
     func linkGaveUpWaiting(_ link: SharedLink) {}
 }

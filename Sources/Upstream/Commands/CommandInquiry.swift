@@ -129,7 +129,6 @@ final class CommandInquiry: FrontConnection, MasterWaiter {
     func linkGaveUpWaiting(_ link: SharedLink) {}
     func evict() {}
     var replyTaking: ReplyTaking { .together }
-    var hasRepliesOfUsualSize: Bool { true }
     var hasEnded: Bool { false }
     var heldBytes: Int { reply.count }
 }

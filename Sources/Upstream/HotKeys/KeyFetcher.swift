@@ -152,7 +152,6 @@ final class KeyFetcher: FrontConnection {
 
     func receivesLargeReply(from link: SharedLink) {}
     func linkGaveUpWaiting(_ link: SharedLink) {}
-    var hasRepliesOfUsualSize: Bool { true }
 
     // MARK: In the loop's table
 

@@ -33,8 +33,6 @@ public protocol SharedLinkUser: AnyObject {
     func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink)
     /// Whether the client has closed its connection, and waits only for what is in flight.
     var hasEnded: Bool { get }
-    /// Whether the replies have proved to be of usual size.
-    var hasRepliesOfUsualSize: Bool { get }
     /// The link has waited too long for the client to read.
     func linkGaveUpWaiting(_ link: SharedLink)
 }
@@ -89,8 +87,8 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     public internal(set) var session: SharedLinkSession
     private(set) var isRetired = false
     private var hasScripts: Bool
-    /// When its first large reply arrived; nil again once it no longer keeps others waiting.
-    private var heldUpSince: Int?
+    /// Whose replies are arriving, since when, and how many bytes of them have come since.
+    private var head: (key: UInt64, since: Int, byteCount: Int) = (0, 0, 0)
     /// Nil unless a reply is awaited that must be translated.
     private var translations: TranslatedReplies?
     private var isIdentifying = false
@@ -344,7 +342,10 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         // Another link would make these reads wait just the same.
         if pool.settings.redis.writes.holdsReads, link?.confirmed?.isWaiting == true { return nil }
         let lateBefore = now - Self.stallMilliseconds - pool.pace.usualReplyMilliseconds
-        if let (owner, sentAt) = session.ledger.firstBehindNext(now: now), sentAt < min(lateBefore, waitingSince - Self.stallMilliseconds) {
+        let isHeadedByOne = head.key == session.ledger.nextKey && head.since < now - Self.stallMilliseconds
+        // A silent link between two replies waits for a command, and not for bytes.
+        let overtakenBefore = session.partialBytes > 0 ? lateBefore : min(lateBefore, waitingSince - Self.stallMilliseconds)
+        if isHeadedByOne, let (owner, sentAt) = session.ledger.firstBehindNext(now: now), sentAt < overtakenBefore {
             return .traffic(before: owner, sentAt: sentAt)
         }
         // Redis never makes a plain read wait while it serves others.
@@ -378,8 +379,17 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             start = next
         }
         if session.isDisowned { return endIfAnswered() }
+        followHead(after: bytes.count)
         newcomers.noteQueue(session.ledger.count)
         if isRetired { recycleWhenIdle() }
+    }
+
+    /// Notes whose replies come next, after `byteCount` more bytes.
+    @inline(__always) private func followHead(after byteCount: Int) {
+        let key = session.ledger.nextKey
+        head = key == head.key && key != 0 ? (key, head.since, head.byteCount &+ byteCount) : (key, waitingSince, session.partialBytes)
+        guard head.byteCount > 0, head.byteCount &+ session.skippableBytes > pool.settings.client.largeReplyBytes else { return }
+        pool.sharedLinks.blockage.sawLargeReplies(for: session.ledger.next ?? .nobody)
     }
 
     /// Reports bytes behind the last reply on a link that has just been given back. Nobody else may use that link.
@@ -511,7 +521,6 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
 
     private func noteLargeReply(_ user: (any SharedLinkUser)?) {
         newcomers.sawLargeReply(now: loop.nowMilliseconds)
-        if heldUpSince == nil { heldUpSince = loop.nowMilliseconds }
         user?.receivesLargeReply(from: self)
         if session.partialBytes > Self.retiringReplyBytes { retire() }
     }
@@ -645,6 +654,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     public func link(_ link: UpstreamLink, spliced count: Int) {
         waitingSince = loop.nowMilliseconds
         session.skip(count)
+        followHead(after: count)
         let user = nextUser
         user?.noteSpliced(count)
         if session.partialBytes > pool.settings.client.largeReplyBytes { noteLargeReply(user) }
@@ -716,16 +726,13 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
 
     // MARK: Requests that another client's command holds up
 
-    /// How long known clients wait behind large replies of others, in milliseconds.
-    private static let largeReplyPatienceMilliseconds = 50
-
     /// Returns the reads that wait for another client's command, to run on another link, where the server answers. Returns
     /// whether they wait for a write.
     func handOverReads() -> Bool {
         // What is held back, such as the reply to MULTI, has not reached its client.
         guard session.partialBytes == 0, !session.isDisowned else { return false }
         let isWrite = [.plain, .multi].contains(session.nextKind)
-        handOverReads { _ in true }
+        _ = handOverReads(ownersMax: .max) { _ in true }
         return isWrite
     }
 
@@ -737,32 +744,24 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         return Array(repeating: .unknown, count: count)
     }
 
-    private func handOverReads(where isWanted: (RequestLedger.Owner) -> Bool) {
-        for (owner, requests) in session.ledger.handOverReads(context.kinds, where: isWanted) {
+    private func handOverReads(ownersMax: Int, where isWanted: (RequestLedger.Owner) -> Bool) -> [RequestLedger.Owner] {
+        let all = session.ledger.handOverReads(context.kinds, ownersMax: ownersMax, where: isWanted)
+        for (owner, requests) in all {
             context.clients[owner]?.readsHandedOver(requests.map(ReturnedRequest.resend), from: self)
         }
+        return all.map(\.owner)
     }
 
-    /// If large replies hold up other clients, closes the link to new ones, and moves their reads to another link. Those of
-    /// newcomers, which may be large too, move only once: to the link for newcomers.
-    func relieveKnownClients(now: Int) {
-        guard let heldUpSince else { return }
-        guard let next = session.ledger.next, !session.ledger.isOnly(next), session.partialBytes > 0 else {
-            self.heldUpSince = nil
-            return
-        }
-        guard now - heldUpSince > Self.largeReplyPatienceMilliseconds + pool.pace.usualReplyMilliseconds, !session.isDisowned, isReady else { return }
-        self.heldUpSince = nil
-        leaveToNextClient()
-    }
-
-    /// Leaves the link to the client whose traffic holds up the others, and keeps that client apart afterwards.
-    func leaveToNextClient() {
+    /// Leaves the link to the client whose traffic holds up the others, and keeps that client apart afterwards. Returns the others whose
+    /// reads it has moved.
+    func leaveToNextClient(movingAtMost countMax: Int) -> [RequestLedger.Owner] {
         let next = session.ledger.next
         newcomers.sawLargeReply(now: loop.nowMilliseconds)
         nextUser?.receivesLargeReply(from: self)
         retire()
-        handOverReads { $0 != next && (!isForNewcomers || context.clients[$0]?.hasRepliesOfUsualSize == true) }
+        return handOverReads(ownersMax: countMax) { [clients, bystander = session.ledger.bystander] in
+            $0 != next && $0 != bystander && clients[$0] != nil
+        }
     }
 
     /// Closes a retired link on which only reads of clients that have left are in flight, or their writes that Redis has paused.

@@ -13,7 +13,7 @@ public final class SharedLinks {
     private var indexHints: [SessionState: Int] = [:]
     /// Links that take no more requests and await their last replies.
     private var retiredLinks: [SharedLink] = []
-    private lazy var blockage = BlockageProbe(pool)
+    private(set) lazy var blockage = BlockageProbe(pool)
 
     init(_ pool: UpstreamPool) {
         self.pool = pool
@@ -159,7 +159,6 @@ public final class SharedLinks {
             link.giveUpIfOverdue(now: now, limit: pool.settings.redis.commandTimeoutMilliseconds)
         }
         link.giveUpOnSlowClient(now: now)
-        link.relieveKnownClients(now: now)
         link.closeIfAbandoned()
         if let suspicion = link.suspectedBlockage(now: now) { blockage.examine(link, for: suspicion) }
     }

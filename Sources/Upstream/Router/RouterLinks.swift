@@ -446,7 +446,6 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     private func uses(_ link: SharedLink) -> Bool { index(of: link.pool.index).map { entries[$0].link === link } == true }
 
     var replyTaking: ReplyTaking { .marked(replyEnds) }
-    var hasRepliesOfUsualSize: Bool { true }
     func receivesLargeReply(from link: SharedLink) { router.receiver?.receivesLargeReply() }
     func linkGaveUpWaiting(_ link: SharedLink) { router.client.flatMap { context.clients[$0] }?.linkGaveUpWaiting(link) }
     func receivedPush(_ message: Span<UInt8>, from link: SharedLink) { received(push: message, from: link.pool.index) }

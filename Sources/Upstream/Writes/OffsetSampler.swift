@@ -49,7 +49,6 @@ final class OffsetSampler: FrontConnection {
     func sweep(now: Int) {}
     func evict() {}
     var replyTaking: ReplyTaking { .singly }
-    var hasRepliesOfUsualSize: Bool { true }
     var hasEnded: Bool { false }
     var heldBytes: Int { 0 }
 }
