@@ -99,7 +99,7 @@ struct CommandRunner {
     @inline(always) private func share(_ request: borrowing [UInt8], _ shown: borrowing ReplyPresentation, _ kind: CommandKind, on link: SharedLink) {
         noteSent(request, shown, kind, on: link)
         request.withUnsafeBytes { link.submit($0, count: 1, onlyReads: kind == .read, for: client.owner) }
-        if !client.hasRepliesOfUsualSize { context.newcomers.noteQueue(link.session.ledger.count) }
+        if !client.hasRepliesOfUsualSize { link.limitNewcomers() }
     }
 
     private func send(_ command: borrowing GatewayCommand, _ kind: CommandKind, on link: SharedLink) {

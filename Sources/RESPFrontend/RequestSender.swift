@@ -60,7 +60,7 @@ struct RequestSender {
         if reads < count { pool.context.writes.sent(requests, of: client.owner, to: link.pool) }
         link.submit(requests, count: count, isTransaction: isTransaction, onlyReads: reads == count, for: client.owner)
         client.session.shared(isTransaction ? 1 : count)
-        if !seen.isProven { pool.context.newcomers.noteQueue(link.session.ledger.count) }
+        if !seen.isProven { link.limitNewcomers() }
         if isRerun, link.isDedicated { link.retire() }
         return .done
     }

@@ -60,6 +60,9 @@ public struct RequestLedger: ~Copyable {
     public var bystander: Owner?
     /// Number of awaited replies.
     public private(set) var count = 0
+    private var addedCount = 0
+    /// Number of requests that were ever answered or removed.
+    public var answeredCount: Int { addedCount &- count }
 
     /// - Parameter keepsRequests: whether requests are kept until they are answered, so that
     ///   ``removeAll(unsentBytes:kinds:now:ageMax:judged:)`` can tell which to run again.
@@ -101,6 +104,7 @@ public struct RequestLedger: ~Copyable {
     private mutating func note(_ owner: Owner, byteCount: Int, _ added: Int, _ now: Int, transactionReplies: UInt16 = 0) {
         precondition(added > 0 && added <= Int(UInt32.max) / 2, "Cannot note \(added) requests")
         count &+= added
+        addedCount &+= added
         let byteCount = UInt32(clamping: byteCount)
         if used > 0, transactionReplies == 0 {
             let tail = (head &+ used &- 1) & mask

@@ -130,7 +130,7 @@ public struct Dispatcher {
     /// Returns the shared link of `pool` itself.
     public mutating func sharedLink(at pool: UpstreamPool, for client: Client) -> Answer {
         let isNewcomer = pool.context.isNewcomer(client)
-        if let link, link.pool === pool, link.isForNewcomers == isNewcomer, link.serves(client) { return link.hasRoom ? .ready(link) : .full(link) }
+        if let link, link.pool === pool, link.isForNewcomers == isNewcomer, link.keeps(client) { return link.hasRoom ? .ready(link) : .full(link) }
         return anotherSharedLink(at: pool, client, isNewcomer: isNewcomer)
     }
 
@@ -147,9 +147,10 @@ public struct Dispatcher {
 
     @inline(never) private mutating func anotherSharedLink(at pool: UpstreamPool, _ client: Client, isNewcomer: Bool) -> Answer {
         let answer = pool.sharedLinks.link(carrying: client.state, slot: Int(client.owner.slot), isNewcomer: isNewcomer)
-        guard case .ready(let next) = answer, client.inFlight == 0 || next === link else {
+        guard case .ready(let regular) = answer, client.inFlight == 0 || regular === link else {
             return client.inFlight > 0 ? .awaitsReplies : Answer(refusal: answer) ?? (answer.isExhausted ? .exhausted : .awaitsLink)
         }
+        let next = client.inFlight == 0 ? regular.choice(for: client.owner) : regular
         change(to: next, client.owner)
         return next.hasRoom ? .ready(next) : .full(next)
     }
@@ -217,7 +218,7 @@ public struct Dispatcher {
 
     @inline(__always) private func readyLink(of node: ClusterMap.Node, _ context: LoopContext, _ client: Client) -> SharedLink? {
         let isNewcomer = context.isNewcomer(client)
-        if let link, link.pool.index == node, link.isForNewcomers == isNewcomer, link.serves(client), link.hasRoom { return link }
+        if let link, link.pool.index == node, link.isForNewcomers == isNewcomer, link.keeps(client), link.hasRoom { return link }
         guard client.inFlight == 0,
             let next = context.pools[node].sharedLinks.readyLink(carrying: client.state, for: client.owner, isNewcomer: isNewcomer)
         else {
@@ -337,6 +338,9 @@ extension SharedLink {
     fileprivate func carries(_ client: Dispatcher.Client) -> Bool {
         state.identity == client.identity && state.database == client.database && state.protocolVersion == client.protocolVersion
     }
+
+    /// Returns whether `client` sends its next requests here without a look at other links.
+    @inline(__always) fileprivate func keeps(_ client: Dispatcher.Client) -> Bool { (client.inFlight > 0 || isFirstChoice) && serves(client) }
 
     /// Returns whether `client` may add requests to those of others.
     @inline(__always) fileprivate func serves(_ client: Dispatcher.Client) -> Bool { !isDedicated && isAccepting && carries(client) }

@@ -48,7 +48,7 @@ extension SharedLinkUser {
 /// A link that carries whole requests of many clients, one after another, and gives each client its replies
 /// (``SharedLinkSession``).
 ///
-///     settling ──▶ accepting ──a very large reply, or a client over its limit──▶ retired ──all replies in──▶ returned to the pool
+///     settling ──▶ accepting ──one client holds up the others──▶ retired ──all replies in──▶ returned to the pool
 ///                      └──a reply by which the server is no usable master──▶ disowned ──all replies in, or lost──▶ gone
 ///
 /// When the link is lost or disowned, unanswered requests are returned to their owners (``ReturnedRequest``).
@@ -56,14 +56,19 @@ extension SharedLinkUser {
 /// It is never paused for one client while others wait for their replies, except for the moment that
 /// `client.output_grace` grants to all such clients together. It is retired first, so that no others join.
 public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
-    /// Reply size from which on no new clients join the link, in bytes.
-    private static let retiringReplyBytes = 1 << 20
+    /// A backlog of so many bytes takes longer than a new connection.
+    private static let longBacklogBytes = 1 << 20
     /// A link whose reply is this much later than usual may be held up by one command (``BlockageProbe``).
     private static let stallMilliseconds = 50
 
     public let state: SessionState
     /// Whether it is only for clients whose replies are not yet known to be of usual size.
     public let isForNewcomers: Bool
+    /// Nil if it is for one client alone.
+    let group: SharedLinkGroup?
+    /// Whether it is one of the group's ``ExtraLinks``.
+    private var isExtra = false
+    private var backlog = LinkBacklog()
     /// Nil unless it is for one request or transaction alone.
     let use: DedicatedUse?
     public let isDedicated: Bool
@@ -130,12 +135,14 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Returns nil while there is no master.
     init?(
         _ pool: UpstreamPool, _ context: LoopContext, state: SessionState, mayCallScripts: Bool = false,
-        isForNewcomers: Bool = false, isOwn: Bool = false, isNew: Bool = false, use: DedicatedUse? = nil
+        group: SharedLinkGroup? = nil, isExtra: Bool = false, isOwn: Bool = false, isNew: Bool = false, use: DedicatedUse? = nil
     ) {
         (self.isOwn, confirmsWrites) = (isOwn, pool.settings.confirmsWrites)
         separatesRefusals = pool.settings.confirmsWrites && pool.settings.isDirect
         (self.use, isDedicated) = (use, use != nil)
-        self.isForNewcomers = isForNewcomers
+        self.group = group
+        self.isExtra = isExtra
+        isForNewcomers = group?.isForNewcomers ?? false
         hasScripts = use?.isRerun == true
         self.pool = pool
         self.context = context
@@ -148,10 +155,44 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             discardedBytesMax: pool.settings.client.largeReplyBytes)
         session.observer = context.traffic
         waitingSince = loop.nowMilliseconds
-        link = pool.links.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isNew, isShared: !isOwn && !isDedicated, for: self)
+        if isExtra {
+            link = pool.links.optionalLink(carrying: state, for: self)
+        } else {
+            link = pool.links.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isNew, isShared: !isOwn && !isDedicated, for: self)
+        }
         if link == nil { return nil }
         if translation == .cursor { link?.identifyServer() }
     }
+
+    /// Opens an extra link for the clients of `busy`.
+    convenience init?(beside busy: SharedLink) {
+        self.init(busy.pool, busy.context, state: busy.state, group: busy.group, isExtra: true)
+        backlog = LinkBacklog(like: busy.backlog)
+    }
+
+    func becameRegular() {
+        isExtra = false
+        link?.isOptional = false
+    }
+
+    // MARK: The backlog
+
+    @inline(__always) var hasBacklog: Bool { backlog.isFull(session.ledger) }
+    @inline(__always) var backlogBytes: Int { backlog.bytes(session.ledger) }
+    /// Whether no other link could be better for a client that has used this one.
+    @inline(__always) var isFirstChoice: Bool { !isExtra && !hasBacklog }
+    /// Whether its requests wait for replicas, as they would on any other link.
+    var awaitsReplicas: Bool { link?.confirmed?.isWaiting ?? false }
+
+    /// Returns the link of its group for the next requests of `client`, who has none in flight.
+    @inline(__always) func choice(for client: RequestLedger.Owner) -> SharedLink {
+        isFirstChoice ? self : group?.choice(slot: Int(client.slot)) ?? self
+    }
+
+    /// Sets how many requests a client may add whose reply sizes are unknown.
+    public func limitNewcomers() { newcomers.noteQueue(group?.awaitedCount(beside: self) ?? session.ledger.count) }
+
+    // MARK: Requests
 
     public var awaitedReplyCount: Int? { session.ledger.count }
     public var hasOnlyBlockingCommand: Bool { (isOwn || isDedicated) && session.awaitsOnlyBlockingCommand }
@@ -340,7 +381,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     func suspectedBlockage(now: Int) -> BlockageProbe.Blockage? {
         guard !session.ledger.isEmpty, pausedSince == nil, isReady, !session.isDisowned, now >= nextExaminationAt else { return nil }
         // Another link would make these reads wait just the same.
-        if pool.settings.redis.writes.holdsReads, link?.confirmed?.isWaiting == true { return nil }
+        if pool.settings.redis.writes.holdsReads, awaitsReplicas { return nil }
         let lateBefore = now - Self.stallMilliseconds - pool.pace.usualReplyMilliseconds
         let isHeadedByOne = head.key == session.ledger.nextKey && head.since < now - Self.stallMilliseconds
         // A silent link between two replies waits for a command, and not for bytes.
@@ -356,6 +397,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     // MARK: Replies
 
     public func linkBecameReady(_ link: UpstreamLink) {
+        guard !isExtra else { return }
         if let waiter {
             waiter.linkOpeningEnded(isReady: true)
         } else if isDedicated || state.identity > 0 {
@@ -371,6 +413,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         (waitingSince, session.notableReplyBytes) = (loop.nowMilliseconds, context.traffic.notableReplyBytes)
         let isFull = session.ledger.keptBytes > pool.settings.failover.linkMemoryBytes
         defer { if isFull, session.ledger.keptBytes <= pool.settings.failover.linkMemoryBytes { pool.waiters.wake() } }
+        let before = (answeredCount: session.ledger.answeredCount, partialBytes: session.partialBytes)
         var start = 0
         while start < bytes.count {
             guard let next = read(bytes, from: start, on: link, for: session.ledger.next.flatMap { clients[$0] }) else { return }
@@ -379,17 +422,22 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             start = next
         }
         if session.isDisowned { return endIfAnswered() }
+        backlog.repliesArrived(
+            session.ledger.answeredCount &- before.answeredCount, byteCount: before.partialBytes &+ bytes.count &- session.partialBytes)
         followHead(after: bytes.count)
-        newcomers.noteQueue(session.ledger.count)
+        if !isExtra { limitNewcomers() }
         if isRetired { recycleWhenIdle() }
     }
 
     /// Notes whose replies come next, after `byteCount` more bytes.
     @inline(__always) private func followHead(after byteCount: Int) {
+        backlog.replyIsUnfinished(knownBytes: session.partialBytes &+ session.skippableBytes)
         let key = session.ledger.nextKey
         head = key == head.key && key != 0 ? (key, head.since, head.byteCount &+ byteCount) : (key, waitingSince, session.partialBytes)
         guard head.byteCount > 0, head.byteCount &+ session.skippableBytes > pool.settings.client.largeReplyBytes else { return }
         pool.sharedLinks.blockage.sawLargeReplies(for: session.ledger.next ?? .nobody)
+        // A write cannot move, so the next one should find another link open.
+        if backlogBytes > Self.longBacklogBytes, isAccepting { group?.makesRoom(beside: self) }
     }
 
     /// Reports bytes behind the last reply on a link that has just been given back. Nobody else may use that link.
@@ -522,7 +570,6 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     private func noteLargeReply(_ user: (any SharedLinkUser)?) {
         newcomers.sawLargeReply(now: loop.nowMilliseconds)
         user?.receivesLargeReply(from: self)
-        if session.partialBytes > Self.retiringReplyBytes { retire() }
     }
 
     private func recycleWhenIdle() {
@@ -542,7 +589,13 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     public func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
         self.link = nil
         pausedSince = nil
-        let isAnswer = if case .handshake(let failure) = reason { pool.sharedLinks.refused(self, failure) } else { false }
+        var isAnswer = false
+        switch reason {
+        case .fenced: break
+        case _ where isExtra: group?.extras.linkFailed()
+        case .handshake(let failure): isAnswer = pool.sharedLinks.refused(self, failure)
+        case .lost, .unreachable: break
+        }
         if case .lost = reason {
             closedByServer = link.generation
             pool.distrustServer()
@@ -690,11 +743,10 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         endPause()
     }
 
-    /// Notes that a client has left while awaiting `count` replies. If these are many, no new client should wait for them.
+    /// Notes that a client has left while awaiting `count` replies.
     public func clientLeft(_ owner: RequestLedger.Owner, awaiting count: Int) {
         clientDrained(owner)
         if isDedicated { return release() }
-        if count > NewcomerWindow.usualMax { retire() }
         // What a hold has kept from being sent returns to the clients that are still there.
         if count > 0, let link, link.heldBackBytes > 0, pool.settings.keepsClients {
             pool.recall.add(link, endsBlocking: false)
@@ -753,8 +805,9 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     }
 
     /// Leaves the link to the client whose traffic holds up the others, and keeps that client apart afterwards. Returns the others whose
-    /// reads it has moved.
-    func leaveToNextClient(movingAtMost countMax: Int) -> [RequestLedger.Owner] {
+    /// reads it has moved; nil if they would find a backlog on every other link too.
+    func leaveToNextClient(movingAtMost countMax: Int) -> [RequestLedger.Owner]? {
+        if let group, group.count(where: { $0 !== self && $0.isAccepting }) > 0, !group.makesRoom(beside: self) { return nil }
         let next = session.ledger.next
         newcomers.sawLargeReply(now: loop.nowMilliseconds)
         nextUser?.receivesLargeReply(from: self)
@@ -764,11 +817,12 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         }
     }
 
-    /// Closes a retired link on which only reads of clients that have left are in flight, or their writes that Redis has paused.
+    /// Closes a link that nobody wants if only reads of clients that have left are in flight, or their writes that Redis has paused.
     func closeIfAbandoned() {
-        guard isRetired, !session.isDisowned,
+        guard isRetired || backlogBytes > Self.longBacklogBytes, !session.isDisowned,
             session.ledger.isAbandoned(context.kinds, dropsWrites: pool.serverIsPaused, { context.clients[$0] != nil })
         else { return }
         release()
+        group?.remove(self)
     }
 }

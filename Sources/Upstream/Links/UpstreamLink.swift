@@ -60,6 +60,8 @@ public final class UpstreamLink: StreamSocketDelegate {
     private var knownID: (id: Int, number: ClientNumber)?
     /// Whether it only checks if Redis serves clients without a password, and is not for any client.
     var isForAccessCheck = false
+    /// Whether new clients do without it, so that its end says nothing about the server.
+    var isOptional = false
     /// The last commands on it, if links are checked.
     var trail: LinkTrail?
     /// When it was opened, in monotonic milliseconds.
@@ -155,6 +157,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Lends the settled link to `owner` as it is.
     func lend(to owner: any UpstreamLinkOwner) {
         writes?.abandoned(now: MonotonicClock.nowMilliseconds())
+        isOptional = false
         self.owner = owner
     }
 

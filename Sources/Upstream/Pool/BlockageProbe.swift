@@ -84,7 +84,7 @@ final class BlockageProbe {
         case .traffic:
             let allowance = moves.allowance(now: now)
             guard allowance > 0, answersUntilMove == 0 else { return allowance == 0 }
-            let moved = link.leaveToNextClient(movingAtMost: allowance)
+            guard let moved = link.leaveToNextClient(movingAtMost: allowance) else { return true }
             moves.clientsMoved(moved.map(client), now: now)
             answersUntilMove = moved.isEmpty ? 0 : Self.answersBetweenMoves
             pool.waiters.wake()

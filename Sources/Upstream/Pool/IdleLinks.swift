@@ -71,6 +71,12 @@ public final class IdleLinks: UpstreamLinkOwner {
         return links.lastIndex { $0.carried.identity == state.identity && state.identity <= 0 && !$0.isHeld }.map { links.remove(at: $0) }
     }
 
+    /// Removes and returns a link with `state` that need not be replaced.
+    func takeSurplus(carrying state: SessionState) -> UpstreamLink? {
+        guard count(carrying: state) > countWanted(of: state) else { return nil }
+        return links.lastIndex { $0.carried == state && !$0.isHeld }.map { links.remove(at: $0) }
+    }
+
     /// Removes and returns a link for a question of the pool itself.
     func takeAny() -> UpstreamLink? { links.lastIndex { !$0.isHeld && $0.isReady }.map { links.remove(at: $0) } }
 

@@ -94,6 +94,23 @@ public final class PoolLinks {
         return link
     }
 
+    /// Returns a link that no client waits for. It takes none that is kept ready for clients.
+    func optionalLink(carrying state: SessionState, for owner: any UpstreamLinkOwner) -> UpstreamLink? {
+        guard pool.hasRoute else { return nil }
+        let surplus = pool.idle.takeSurplus(carrying: state.shared)
+        if let preparation = LinkPreparation(from: state.shared, to: state) {
+            surplus?.lend(to: owner, state, preparation)
+        }
+        guard let link = surplus ?? open(carrying: state, use: .ownLink, for: owner) else { return nil }
+        makeOptional(link)
+        return link
+    }
+
+    private func makeOptional(_ link: UpstreamLink) {
+        link.isOptional = true
+        handshakes[ObjectIdentifier(link)] = nil
+    }
+
     /// - Parameter former: a route that is closed, for the last commands to its master.
     func open(
         carrying state: SessionState, to former: MasterRoute? = nil, use: OpenFiles.Use = .sharedLink, isForAccessCheck: Bool = false,
@@ -153,14 +170,20 @@ public final class PoolLinks {
         pool.renewal.linkSettled(link)
         (settlingCount, settledCount) = (settlingCount - 1, settledCount + 1)
         (isLost, areRefused, isServerFull) = (false, false, false)
-        pool.waiters.wakeLater()
+        if !link.isOptional { pool.waiters.wakeLater() }
     }
 
     /// Draws conclusions from the end of a link.
     func ended(_ link: UpstreamLink, _ reason: LinkEnd) {
         if link.isUnblocking { return }
+        if case .handshake(.full) = reason { pool.census.serverWasFull(now: pool.loop.nowMilliseconds) }
         switch reason {
         case .fenced: return
+        // A server that is gone ends the other links as well.
+        case .lost where link.isOptional && isAnyReady: return
+        case .handshake where link.isOptional, .unreachable where link.isOptional:
+            pool.counters.linksFailed += 1
+            return
         case .handshake(let failure):
             pool.counters.linksFailed += 1
             switch noteRefusal(of: link, failure) {

@@ -4,6 +4,9 @@ import Synchronization
 public final class ServerCensus: Sendable {
     private let clients = Atomic<Int>(0)
     private let links = Atomic<Int>(0)
+    private let extraLinks = Atomic<Int>(0)
+    private let spreadGroups = Atomic<Int>(0)
+    private let fullAt = Atomic<Int>(.min)
     private let monitors = Atomic<Int>(0)
     private let settledAt = Atomic<Int>(.min)
     private let restartCount = Atomic<UInt32>(0)
@@ -18,6 +21,19 @@ public final class ServerCensus: Sendable {
     /// The links to the server now.
     public var linkCount: Int { links.load(ordering: .relaxed) }
     func addLinks(_ difference: Int) { links.wrappingAdd(difference, ordering: .relaxed) }
+
+    /// The ``ExtraLinks`` of all loops, and the groups that have any.
+    var extraLinkCount: Int { extraLinks.load(ordering: .relaxed) }
+    var spreadGroupCount: Int { spreadGroups.load(ordering: .relaxed) }
+
+    func extraLinksChanged(from former: Int, to count: Int) {
+        extraLinks.wrappingAdd(count - former, ordering: .relaxed)
+        spreadGroups.wrappingAdd(count.signum() - former.signum(), ordering: .relaxed)
+    }
+
+    /// Returns whether the server has had no room for a link of any loop since `time`, in monotonic milliseconds.
+    func wasFull(since time: Int) -> Bool { fullAt.load(ordering: .relaxed) >= time }
+    func serverWasFull(now: Int) { fullAt.store(now, ordering: .relaxed) }
 
     /// When a link of any loop has last settled there, in monotonic milliseconds.
     var lastSettledAt: Int { settledAt.load(ordering: .acquiring) }

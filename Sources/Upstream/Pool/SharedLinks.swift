@@ -18,12 +18,12 @@ public final class SharedLinks {
     init(_ pool: UpstreamPool) {
         self.pool = pool
         // Most clients use the default state, so its group comes first.
-        groups = [SharedLinkGroup(SessionState(), count: pool.settings.redis.sharedLinks)]
+        groups = [SharedLinkGroup(pool, SessionState())]
     }
 
-    var acceptingCount: Int { groups.reduce(0) { $0 + $1.links.count { $0?.isAccepting == true } } }
+    var acceptingCount: Int { groups.reduce(0) { $0 + $1.count(where: \.isAccepting) } }
 
-    /// Returns the shared link for a client in `slot` whose state is `state`.
+    /// Returns the regular link for a client in `slot` whose state is `state`; see also ``SharedLink/choice(for:)``.
     ///
     /// - Parameter isNewcomer: whether to separate the client from those whose replies are known to be of usual size.
     public func link(carrying state: SessionState, slot: Int, isNewcomer: Bool = false) -> SharedLinkAnswer {
@@ -40,19 +40,24 @@ public final class SharedLinks {
         }
         let place = slot % groups[index].links.count
         if let link = groups[index].links[place], !link.isGone { return link.isAccepting ? .ready(link) : .waiting }
+        if let extra = groups[index].extras.promote() {
+            groups[index].links[place] = extra
+            return .ready(extra)
+        }
         if pool.access.hasChanged(for: wanted.identity) { return .accessChanged }
         // Redis's answer is known without a link.
         if pool.links.isServerFull, wanted.identity == SessionState.unauthenticated { return .refused(RedisUsers.wantsPassword) }
         var carried = wanted
         carried.name = pool.settings.sharedLinkName
-        groups[index].links[place] = SharedLink(pool, pool.context, state: carried, isForNewcomers: groups[index].isForNewcomers)
+        groups[index].links[place] = SharedLink(pool, pool.context, state: carried, group: groups[index])
         guard let link = groups[index].links[place], link.isAccepting else { return .waiting }
         return .ready(link)
     }
 
     /// Returns the shared link for a client of another pool; nil if it takes nothing now.
     func readyLink(carrying state: SessionState, for client: RequestLedger.Owner, isNewcomer: Bool = false) -> SharedLink? {
-        guard pool.isServing, let ready = link(carrying: state, slot: Int(client.slot), isNewcomer: isNewcomer).link else { return nil }
+        guard pool.isServing, let regular = link(carrying: state, slot: Int(client.slot), isNewcomer: isNewcomer).link else { return nil }
+        let ready = regular.choice(for: client)
         return ready.hasRoom ? ready : nil
     }
 
@@ -67,37 +72,37 @@ public final class SharedLinks {
             return index
         }
         guard groups.count < pool.settings.groupsMax + 2 * pool.users.usedCount || dropIdleGroup() else { return nil }
-        groups.append(SharedLinkGroup(state, isForNewcomers: isForNewcomers, count: pool.settings.redis.sharedLinks))
+        groups.append(SharedLinkGroup(pool, state, isForNewcomers: isForNewcomers))
         return groups.count - 1
     }
 
     /// Adapts the number of shared links to the settings. Existing links are closed to new requests.
     func replace() {
-        for group in groups { for link in group.links { link?.retire() } }
+        for group in groups { group.forEachLink { $0.retire() } }
         for index in groups.indices { groups[index].links = Array(repeating: nil, count: pool.settings.redis.sharedLinks) }
     }
 
     private func dropIdleGroup() -> Bool {
         guard let index = groups.firstIndex(where: { ($0.state != SessionState() || $0.isForNewcomers) && $0.isIdle }) else { return false }
-        for link in groups.remove(at: index).links { link?.release() }
+        groups.remove(at: index).releaseAll()
         return true
     }
 
     /// Releases the separate links of new clients, if no replies have been large for a while.
     private func dropLinksOfNewcomers() {
         guard !pool.context.newcomers.isCautious, groups.contains(where: { $0.isForNewcomers }) else { return }
-        for group in groups where group.isForNewcomers && group.isIdle { for link in group.links { link?.release() } }
+        for group in groups where group.isForNewcomers && group.isIdle { group.releaseAll() }
         groups.removeAll { $0.isForNewcomers && $0.isIdle }
     }
 
     func dropGroups(of identity: Int) {
-        for group in groups where group.state.identity == identity { for link in group.links { link?.release() } }
+        for group in groups where group.state.identity == identity { group.releaseAll() }
         groups.removeAll { $0.state.identity == identity }
     }
 
     /// Frees a shared link for a client that needs its own, because Redis accepts no new ones. Returns false if there is only one.
     public func freesLink(identity: Int) -> Bool {
-        let ready = groups.filter { $0.state.identity == identity }.flatMap { $0.links.compactMap { $0 } }.filter { $0.isAccepting }
+        let ready = groups.filter { $0.state.identity == identity }.flatMap { $0.links.compactMap { $0 } + $0.extras.all }.filter { $0.isAccepting }
         guard ready.count > 1, let last = ready.last else { return false }
         last.retire()
         return true
@@ -126,9 +131,7 @@ public final class SharedLinks {
 
     /// Notes that `link` accepts no more requests, so that the next client gets another one.
     func retired(_ link: SharedLink) {
-        for group in groups.indices {
-            for place in groups[group].links.indices where groups[group].links[place] === link { groups[group].links[place] = nil }
-        }
+        link.group?.remove(link)
         retiredLinks.removeAll { $0.isGone }
         if !link.isGone { retiredLinks.append(link) }
     }
@@ -136,7 +139,8 @@ public final class SharedLinks {
     /// Closes the links on which nothing was sent or received since `limit`, in monotonic milliseconds.
     func release(unusedSince limit: Int) {
         for group in groups {
-            for case let link? in group.links where link.isUnused(since: limit) {
+            group.forEachLink { link in
+                guard link.isUnused(since: limit) else { return }
                 link.release()
                 retired(link)
             }
@@ -147,7 +151,10 @@ public final class SharedLinks {
 
     /// Cuts links with an overdue reply, and replaces those that one command holds up.
     func sweep(now: Int) {
-        for group in groups { for case let link? in group.links { maintain(link, now: now) } }
+        for group in groups {
+            group.forEachLink { maintain($0, now: now) }
+            group.extras.sweep(now: now)
+        }
         for link in retiredLinks { maintain(link, now: now) }
         if !retiredLinks.isEmpty { retiredLinks.removeAll { $0.isGone } }
         dropLinksOfNewcomers()

@@ -10,7 +10,7 @@ import Routing
 final class RouterLinks: ClusterLinks, FrontConnection {
     private struct Entry {
         let node: ClusterMap.Node
-        let link: SharedLink
+        var link: SharedLink
         /// Whether nobody else uses it.
         let isOwn: Bool
         let number: Int
@@ -247,6 +247,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         if let cluster = session.map.hasClusters ? server(node)?.clusterPool : nil, !cluster.hasRoute { return false }
         if sharesScripts, !usesOwn, !mayShareScripts(at: node) { useOwn(leavingTraces: false) }
         guard let index = index(of: node), !entries[index].isOutdated else { return relink(node) }
+        if !entries[index].link.isFirstChoice, !entries[index].isOwn { chooseAgain(at: index) }
         let link = entries[index].link
         guard entries[index].isOwn ? link.link?.isUnblocking == false : !takesOwnLink(to: link.pool) && link.isAccepting else { return relink(node) }
         if link.isReady, link.hasRoom, link.pool.hasRoute, !entries[index].isOwn || link.link?.isDrainingForLogin != true {
@@ -256,6 +257,13 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         awaitedServer = link.pool
         if link.isReady { server(node)?.waiters.add(router) }
         return false
+    }
+
+    /// Takes the node's least busy shared link, unless a reply there could overtake an awaited one.
+    @inline(never) private func chooseAgain(at index: Int) {
+        let former = entries[index].link
+        guard session.awaitedCount(of: entries[index].node) == 0, former.isAccepting else { return }
+        entries[index].link = former.choice(for: owner)
     }
 
     /// A master that has taken the channels over has had its links for long.
