@@ -266,13 +266,18 @@ final class OwnLink: UpstreamLinkOwner {
         }
         guard !isLingering else { return }
         forget()
+        giveBack(link)
+        pool.ownReplies.recycle(replies)
+    }
+
+    /// - Parameter link: one whose requests have all been answered.
+    private func giveBack(_ link: UpstreamLink) {
         // Otherwise an unrequested message is still arriving.
         if replies.isClean {
             pool.idle.takeBack(link)
         } else {
-            link.release()
+            link.releaseAnswered()
         }
-        pool.ownReplies.recycle(replies)
     }
 
     // MARK: Reloads, and time
@@ -325,11 +330,12 @@ final class OwnLink: UpstreamLinkOwner {
     /// Gives up a link on which the client awaits nothing any longer. Accepted requests are still sent.
     func drop() {
         guard let link else { return }
+        let isAnswered = pin.map { $0.awaitedCount == 0 && $0.areRepliesCounted } ?? true
         unpin()
         forget()
         client.session.keepsLink = false
-        if showsName, replies.isClean {
-            pool.idle.takeBack(link)
+        if isAnswered {
+            giveBack(link)
         } else {
             link.release()
         }

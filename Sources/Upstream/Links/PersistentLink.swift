@@ -68,7 +68,11 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     public func stop() {
         isWanted = false
         stopWaiting()
-        link.take()?.release()
+        if owedCount() == 0 {
+            link.take()?.releaseAnswered()
+        } else {
+            link.take()?.release()
+        }
         router.take()?.close()
     }
 

@@ -14,6 +14,7 @@ import Routing
 /// | way to end it | unsent requests | the owner |
 /// |---|---|---|
 /// | ``release()`` | are still sent | is not notified |
+/// | ``releaseAnswered()``: by RST | there are none | is not notified |
 /// | ``discard()`` | are dropped | is not notified |
 /// | ``abandon(_:)``: the server misbehaves | are dropped | is notified that the link is lost |
 /// | ``fence()``: the server is no longer the master | are dropped, by RST | is notified that it is fenced |
@@ -348,6 +349,12 @@ public final class UpstreamLink: StreamSocketDelegate {
         if maySend, let confirmed { socket?.send(confirmed.farewell) }
         confirmed?.stop()
         if maySend { socket?.finish() } else { socket?.close() }
+    }
+
+    /// Closes a link whose requests have all been answered. After an ordinary close, its source port would be unusable for a minute.
+    public func releaseAnswered() {
+        guard isReady, unsentBytes == 0 else { return release() }
+        discard()
     }
 
     /// Cuts the link without notifying its owner.

@@ -90,7 +90,7 @@ public final class IdleLinks: UpstreamLinkOwner {
 
     /// Takes back a link with nothing in flight, and without state except for ``UpstreamLink/carried``.
     public func takeBack(_ link: UpstreamLink) {
-        guard link.isReady, !link.isSpent, link.generation == pool.route?.generation else { return link.release() }
+        guard link.isReady, !link.isSpent, link.generation == pool.route?.generation else { return link.releaseAnswered() }
         // Reading may be paused because of its last client.
         link.resumeReading()
         if link.mayOweReplies { return takeBackIfInStep(link) }
@@ -131,9 +131,9 @@ public final class IdleLinks: UpstreamLinkOwner {
 
     /// Takes back a link that is known to be clean.
     func keep(_ link: UpstreamLink) {
-        guard link.isReady, !link.isSpent, link.generation == pool.route?.generation else { return link.release() }
+        guard link.isReady, !link.isSpent, link.generation == pool.route?.generation else { return link.releaseAnswered() }
         // A user that may not name connections could not remove the name, and the next client would see it.
-        guard link.carried.name.isEmpty || link.carried.identity == 0 else { return link.release() }
+        guard link.carried.name.isEmpty || link.carried.identity == 0 else { return link.releaseAnswered() }
         // CLIENT LIST must not show a client that has left.
         link.show(nil)
         if !link.carried.name.isEmpty, let preparation = LinkPreparation(from: link.carried, to: link.carried.shared) {

@@ -76,7 +76,7 @@ public final class MarkerCollector {
         guard underWay.count < Self.linksMax, !underWay.contains(destination) else { return false }
         let requests = batch.flatMap(\.placed.marker.removal)
         let question = ServerQuestion(requests, count: batch.count * Marker.removalReplyCount) { [unowned self] answered in
-            answered?.link.release()
+            answered?.link.releaseAnswered()
             underWay.remove(destination)
             if answered?.answer != .integer(0), answered?.answer != .integer(1) { retry(batch) }
             if shutdown != nil { context.loop.atTurnEnd { [self] in collect() } }
