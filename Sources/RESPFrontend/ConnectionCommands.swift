@@ -48,11 +48,47 @@ struct ConnectionCommands {
         wanted.database = database
         // Every server has the first database, so a client need not wait for a pool that it may never use.
         let isCertain = client.group != nil && database == 0 && !client.refusesDespiteLink
+        if client.group == nil, wanted.identity > 0 {
+            let result = selectAsUser(wanted)
+            if result != .waits {
+                client.slowPath?.selection = nil
+            }
+            return result
+        }
         if !isCertain, let result = awaitLink(carrying: wanted) {
             return result
         }
         client.session.state.database = database
         return finish(with: LocalReply.ok)
+    }
+
+    private func selectAsUser(_ wanted: SessionState) -> StepResult {
+        switch client.slowPath?.selection?.outcome {
+        case .reply(let reply):
+            count(.select, isError: false)
+            if reply == LocalReply.ok {
+                client.session.state.database = wanted.database
+            }
+            return finish(with: reply)
+        case .awaited: break
+        case .lost, nil:
+            if let result = awaitLink(carrying: wanted) {
+                return result
+            }
+            let question = client.dispatcher.link.flatMap { link in SelectQuestion(on: link) { [weak client] in client?.proceed() } }
+            guard let question else { return sender.useOwnLink(endsHere: true) }
+            client.begunSlowPath.selection = question
+        }
+        return sender.refuseIfOverdue(1)
+    }
+
+    /// Counts a command that one master has answered.
+    private func count(_ kind: CommandKind, isError: Bool) {
+        client.context.countCommands(1, of: client.owner)
+        pool.tally.count(kind)
+        if isError {
+            pool.tally.countError(kind)
+        }
     }
 
     private func selectInPipeline(_ database: Int) -> StepResult {
@@ -82,6 +118,10 @@ struct ConnectionCommands {
             if facts == nil, !client.isRefusing, OwnLinkChoice(client: client).pin() { return .again }
         }
         guard let facts else { return sender.refuseIfOverdue(1) }
+        return greet(version, name, with: facts)
+    }
+
+    private func greet(_ version: Int, _ name: [UInt8]?, with facts: ReplyValue) -> StepResult {
         StateChange(protocolVersion: version, name: name).apply(to: &client.session.state)
         pool.idle.expect(client.session.state)
         guard name == nil || OwnLinkChoice(client: client).showName() else { return .waits }
@@ -136,26 +176,32 @@ struct ConnectionCommands {
         }
     }
 
-    /// Lets a master check a login behind routes or a cluster.
+    /// Lets a master check a login.
     ///
     /// - Parameter version: that of a HELLO; nil for AUTH.
     func logIn(_ user: [UInt8]?, _ password: [UInt8], version: Int?, name: [UInt8]?, by request: Span<UInt8>) -> StepResult {
         let state = client.begunSlowPath
         let isInline = request[0] != UInt8(ascii: "*")
         let arguments = isInline ? [Array("AUTH".utf8), user, password].compactMap { $0 } : RequestArguments.all(of: request)
-        if let group = client.group, state.login?.arguments != arguments {
-            state.login = MasterQuestion(arguments, to: group, as: nil) { [weak client] in client?.proceed() }
+        if state.login?.arguments != arguments {
+            let login = MasterQuestion.Login(user: user, password: password, protocolVersion: isInline ? nil : version)
+            state.login = MasterQuestion(arguments, to: pool.group, checking: login) { [weak client] in client?.proceed() }
+        }
+        let isAtOneMaster = client.group == nil
+        // The pools of the servers have their own, which can change while the client stays.
+        let answer = !isAtOneMaster && pool.users.isOwn(user: user, password: password) ? .simpleString("OK") : state.login?.poll()
+        if isAtOneMaster, let answer {
+            count(.auth, isError: answer.errorText != nil)
         }
         let result: StepResult
-        // The pools of the servers have their own, which can change while the client stays.
-        switch pool.users.isOwn(user: user, password: password) ? .simpleString("OK") : state.login?.poll() {
+        switch answer {
         case nil: result = sender.refuseIfOverdue(1)
         case .error(let text):
             noteRefusalByRedis(user: user)
             result = finish(with: Array("-\(text)\r\n".utf8))
-        default:
+        case let consent?:
             client.loggedIn(as: pool.users.identity(user: user, password: password))
-            result = version.map { greet($0, name) } ?? finish(with: LocalReply.ok)
+            result = version.map { isAtOneMaster ? greet($0, name, with: consent) : greet($0, name) } ?? finish(with: LocalReply.ok)
         }
         if result == .done { state.login = nil }
         return result

@@ -615,6 +615,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         guard socket != nil else { return }
         session.follow(context.services[service].sessionRules)
         slowPath?.login = nil
+        slowPath?.selection = nil
         dispatcher.follow(move, self)
         router?.move(to: pool)
         own?.follow(move)
@@ -735,6 +736,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         slowPath?.input.removeAll()
         slowPath?.retries?.removeAll()
         slowPath?.login = nil
+        slowPath?.selection = nil
         stopWaiting()
         if !context.searches.isEmpty { context.searches[owner] = nil }
     }

@@ -15,8 +15,9 @@ final class SlowPathState {
     var input = ByteBuffer()
     var own: OwnLink?
     private(set) var retries: RetryQueue?
-    /// The login that a master is checking, behind routes or a cluster.
+    /// The login that a master is checking.
     var login: MasterQuestion?
+    var selection: SelectQuestion? { didSet { oldValue?.end() } }
     /// Nil unless the client's subscriptions are being restored on its own link.
     var subscriberTicket: AwaitedSubscribers.Ticket?
     /// Nil unless reading was paused while the client was held.

@@ -269,7 +269,7 @@ import Testing
         #expect(run(session(), bytes("HELLO 3 SETNAME \"a b\"\r\n")).output == [refusal])
         #expect(run(session(), request("CLIENT SETINFO LIB-AGE 3")).output == ["-ERR Unrecognized option 'LIB-AGE'\r\n"])
         for line in [
-            "SELECT x", "SELECT 01", "SELECT +1", "SELECT -1", "SELECT", "SELECT 1 2", "HELLO 4", "HELLO 3 AUTH u p", "HELLO 3 NOSUCH",
+            "SELECT x", "SELECT 01", "SELECT +1", "SELECT -1", "SELECT", "SELECT 1 2", "HELLO 4", "HELLO 3 AUTH u p SETNAME n", "HELLO 3 NOSUCH",
             "CLIENT SETNAME",
         ] {
             #expect(run(session(), request(line)).own == request(line), "\(line)")

@@ -36,11 +36,12 @@ extension ClientSession {
     mutating func sends(_ line: String, sourceLocation: SourceLocation = #_sourceLocation) {
         let input = request(line)
         if !isPinned {
-            guard case .needLink = next(input) else {
+            switch next(input) {
+            case .needLink, .logIn: pinned()
+            default:
                 Issue.record("\(line) needs no link", sourceLocation: sourceLocation)
                 return
             }
-            pinned()
         }
         let readsNewEntries = line.hasPrefix("XREAD BLOCK") && line.hasSuffix("$")
         let forward: SessionStep = readsNewEntries ? .readNewEntries(input, end: input.count) : .forward(end: input.count)
@@ -105,7 +106,7 @@ struct ClientRun: Equatable {
             steps: while true {
                 let rest = Array(input[start..<end])
                 switch session.next(rest.span, from: 0) {
-                case .route, .routeBeginning, .routePiece, .checkRights, .logIn, .fail:
+                case .route, .routeBeginning, .routePiece, .fail:
                     preconditionFailure("There is one master, and no link is lost")
                 case .needInput: break steps
                 case .wait:
@@ -132,7 +133,8 @@ struct ClientRun: Equatable {
                     upstream += rewritten ?? Array(rest[..<stepEnd])
                     session.shared(1)
                     start += stepEnd
-                case .needLink: session.pinned()
+                // A client with a name has these checked on its own link, which is the harder case.
+                case .needLink, .logIn, .checkRights: session.pinned()
                 case .forward(let stepEnd):
                     if stepEnd == 0 { Issue.record("forwards nothing at \(start)") }
                     upstream += rest[..<stepEnd]

@@ -45,7 +45,7 @@ struct LinkWorld: ~Copyable {
     /// Carries out one step. Returns the number of bytes handled, or nil if the client is gone.
     private mutating func step(_ bytes: [UInt8]) -> Int? {
         switch session.next(bytes.span, from: 0) {
-        case .route, .routeBeginning, .routePiece, .checkRights, .logIn, .fail: preconditionFailure("There is one master, and no link is lost")
+        case .route, .routeBeginning, .routePiece, .fail: preconditionFailure("There is one master, and no link is lost")
         case .needInput, .wait: return 0
         case .skip(let end), .describeCluster(_, let end): return end
         case .share(let end, let count, _):
@@ -68,7 +68,8 @@ struct LinkWorld: ~Copyable {
             session.shared(1)
             session.repliesArrived(1)
             return end
-        case .needLink:
+        // A client with a name has these checked on its own link, which is the harder case.
+        case .needLink, .logIn, .checkRights:
             own = ModelLink()
             for word in prepare { _ = own?.run(word) }
             (unread, framer, trail) = ([], ReplyFramer(), [])

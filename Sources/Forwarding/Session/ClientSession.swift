@@ -121,7 +121,8 @@ public struct ClientSession: ~Copyable {
         if let pin {
             return PinnedRequests(pin.record, of: self, binding).step(for: request, bytes, end: end, &self)
         }
-        if binding.isPlanned, state.identity > 0, !isPermitted, let question = RightsQuestion(request, binding) {
+        let isAnsweredForUser = binding.isPlanned || request.kind == .clientSetInfo && isAnonymous
+        if isAnsweredForUser, state.identity > 0, !isPermitted, let question = RightsQuestion(request, binding) {
             return .checkRights(question, end: end)
         }
         return SharedRequests(rules: rules, binding: binding).step(for: request, bytes, end: end, &self)
@@ -309,6 +310,8 @@ public struct ClientSession: ~Copyable {
     public var canLoseOwnLink: Bool { !isPinned || !keepsLink && pin?.isReplaceable(rules.kinds) ?? true }
     /// Whether the client that gets this one's invalidations has got another link, so that they go nowhere.
     public var hasListenerMoved: Bool { !needsRestoration && record?.standing.tracking?.isOutdated(rules.knownLinkIDs) ?? false }
+    /// Whether no link stands for the client by its name or its id, so that any link may check what the client asks for.
+    var isAnonymous: Bool { !keepsLink && state.name.isEmpty }
     public var isProven: Bool { window.isProven(rules) }
     /// Whether Redis checks passwords, not the proxy.
     public var asksRedis: Bool { rules.authentication == nil }

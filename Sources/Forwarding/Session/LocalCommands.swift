@@ -23,7 +23,8 @@ struct LocalCommands {
         case .clusterQuestion: return .describeCluster(request.arguments, end: end)
         case .auth: return auth(&session)
         // Redis decides what a client's own user may do.
-        case _ where session.isAuthenticated && session.state.identity != 0 && !binding.isPlanned: return .needLink(end: end)
+        case _ where session.isAuthenticated && session.state.identity != 0 && !binding.isPlanned && !isCheckedElsewhere(for: session):
+            return .needLink(end: end)
         case .hello: return hello(&session)
         case .select where binding.isPlanned || !session.window.expectsLargeReplies:
             return request.database.map { .select($0, end: end) } ?? .needLink(end: end)
@@ -40,9 +41,20 @@ struct LocalCommands {
         }
     }
 
+    /// Returns whether one master checks the request without a link of the client's own. Libraries send these on each new connection.
+    private func isCheckedElsewhere(for session: borrowing ClientSession) -> Bool {
+        guard session.isAnonymous else { return false }
+        return switch request.kind {
+        case .auth: request.isLogin
+        case .hello: request.isLogin && request.argumentCount == 5 && session.asksRedis && request.encoded == nil
+        case .select, .clientSetInfo: session.state.identity > 0
+        default: false
+        }
+    }
+
     private func auth(_ session: inout ClientSession) -> SessionStep {
         guard let authentication = session.rules.authentication else {
-            guard binding.isPlanned, let password = request.arguments.last else { return .needLink(end: end) }
+            guard binding.isPlanned || isCheckedElsewhere(for: session), let password = request.arguments.last else { return .needLink(end: end) }
             return .logIn(user: request.argumentCount == 3 ? request.arguments[1] : nil, password: password, version: nil, name: nil, end: end)
         }
         if case .refused(let reply) = authentication.auth(request.arguments) {
@@ -53,7 +65,7 @@ struct LocalCommands {
     }
 
     /// Answers HELLO with what the server replied on a shared link. Redis itself answers if there are credentials for it, or if
-    /// it would refuse the request; behind routes or a cluster, no link of the client's own is there for that.
+    /// it would refuse the request.
     private func hello(_ session: inout ClientSession) -> SessionStep {
         var arguments = request.arguments
         switch session.rules.authentication?.hello(arguments, isAuthenticated: session.isAuthenticated) {
@@ -69,7 +81,9 @@ struct LocalCommands {
             guard binding.fansOut else { return .needLink(end: end) }
             return .answer(isKnownVersion ? LocalReply.invalidHello : LocalReply.unsupportedProtocol, end: end)
         }
-        guard binding.isPlanned || arguments.count == (hello.name == nil ? 2 : 4) else { return .needLink(end: end) }
+        guard binding.isPlanned || arguments.count == (hello.name == nil ? 2 : 4) || isCheckedElsewhere(for: session) else {
+            return .needLink(end: end)
+        }
         if let name = hello.name, !LocalReply.isName(name) {
             return .answer(LocalReply.invalidName, end: end)
         }

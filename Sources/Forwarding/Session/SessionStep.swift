@@ -27,7 +27,7 @@ public enum SessionStep: Equatable {
     case routeBeginning(RequestFrame, announcedBytes: Int)
     /// Give the router the next piece of that request.
     case routePiece(end: Int, isLast: Bool)
-    /// Let a master check this login, behind routes or a cluster. With a `version` it is a HELLO, which goes on as ``greet(version:name:end:)``.
+    /// Let a master check this login. With a `version` it is a HELLO, which goes on as ``greet(version:name:end:)``.
     case logIn(user: [UInt8]?, password: [UInt8], version: Int?, name: [UInt8]?, end: Int)
     /// Find out whether the client's user may send the request up to `end`. If so, go on with `nextSingle`.
     case checkRights(RightsQuestion, end: Int)

@@ -11,6 +11,8 @@ final class ServerQuestion: UpstreamLinkOwner {
     var skipsLists = false
     /// Whether `writes.confirm` applies to the requests.
     var isConfirmed = true
+    /// Whether a late answer makes a client wait for a slow server, and not for a failover; see ``ServerPace``.
+    var isAwaitedByClient = false
     private var replies = ReplyStream(bytesMax: 64 << 10)
 
     /// - Parameter isOfClient: whether a client has sent it so, and MONITOR should show it.
@@ -26,7 +28,11 @@ final class ServerQuestion: UpstreamLinkOwner {
         linkBecameReady(link)
     }
 
-    func linkBecameReady(_ link: UpstreamLink) { if isConfirmed { link.send(requests) } else { link.sendUnconfirmed(requests) } }
+    func linkBecameReady(_ link: UpstreamLink) {
+        if isAwaitedByClient { link.noteQuestion() }
+        if isConfirmed { link.send(requests) } else { link.sendUnconfirmed(requests) }
+    }
+
     func linkClosed(_ link: UpstreamLink, reason: LinkEnd) { done(nil) }
 
     func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
@@ -34,7 +40,9 @@ final class ServerQuestion: UpstreamLinkOwner {
         do {
             while let answer = try replies.next() {
                 if !skipsLists || answer.elements == nil { repliesLeft -= 1 }
-                if repliesLeft == 0 { return done((link, answer)) }
+                guard repliesLeft == 0 else { continue }
+                if isAwaitedByClient { link.noteAnswer() }
+                return done((link, answer))
             }
         } catch {
             link.abandon("unreadable reply: \(error.kind)")

@@ -74,7 +74,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     private(set) var owner: (any UpstreamLinkOwner)?
     public let pool: UpstreamPool
     private var session = UpstreamSession()
-    private let handshake: UpstreamHandshake
+    private var handshake: UpstreamHandshake
     var socket: StreamSocket?
     private var settleDeadline: LoopTimer?
     /// When the handshake was sent, in monotonic microseconds; nil once its first reply has come.
@@ -123,6 +123,16 @@ public final class UpstreamLink: StreamSocketDelegate {
     var shownUser: [UInt8] {
         let shown = handshake.client.map(\.user) ?? (handshake.password == nil ? nil : handshake.user)
         return shown ?? Array("default".utf8)
+    }
+
+    /// Notes that Redis has accepted a client's `login`, which was alone on the link.
+    func loggedIn(by login: MasterQuestion.Login) {
+        carried.identity = pool.users.identity(user: login.user, password: login.password)
+        carried.protocolVersion = login.protocolVersion ?? carried.protocolVersion
+        handshake.client = UpstreamHandshake.Client(user: login.user, password: login.password)
+        if carried.identity == 0 {
+            ownLogin = pool.settings.login
+        }
     }
 
     /// The proxy's own user and password, as they were shown on it.
@@ -223,6 +233,7 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     /// Notes that clients wait for the server's answer to a question of the proxy.
     func noteQuestion() { pool.links.handshakes[ObjectIdentifier(self)] = pool.loop.nowMilliseconds }
+    func noteAnswer() { pool.links.handshakes[ObjectIdentifier(self)] = nil }
 
     private func startSettleDeadline(_ name: @escaping @autoclosure () -> String) {
         noteQuestion()
@@ -235,7 +246,7 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     private func endSettleDeadline() {
         settleDeadline = nil
-        pool.links.handshakes[ObjectIdentifier(self)] = nil
+        noteAnswer()
     }
 
     /// Notes that a client was told the link's id, or its own number in place of it.

@@ -68,7 +68,16 @@ public final class IdleLinks: UpstreamLinkOwner {
         }
         if needsMore, !links.isEmpty { demand.wasShort(of: state) }
         // Other users may not be allowed to change the rest. For them, a new link is set up before it is authenticated.
-        return links.lastIndex { $0.carried.identity == state.identity && state.identity <= 0 && !$0.isHeld }.map { links.remove(at: $0) }
+        let selectsItself = pool.access.demandsPassword && pool.users.introducer(of: state.identity) == nil
+        func mayChange(_ link: UpstreamLink) -> Bool {
+            state.identity <= 0 || link.carried.database == state.database || selectsItself && state.database != 0
+        }
+        return links.lastIndex { $0.carried.identity == state.identity && !$0.isHeld && mayChange($0) }.map { links.remove(at: $0) }
+    }
+
+    /// Removes and returns a link of some client's user, to check a login. No client may get it unless Redis accepts that login.
+    func takeOfAnyUser() -> UpstreamLink? {
+        links.lastIndex { $0.carried.identity > 0 && !$0.isHeld && $0.repliesToDiscard == 0 }.map { links.remove(at: $0) }
     }
 
     /// Removes and returns a link with `state` that need not be replaced.

@@ -227,7 +227,11 @@ public final class PoolLinks {
             return .masterIsUnusable
         case .full:
             isServerFull = true
-            if link.isForAccessCheck { pool.access.checkFailed() }
+            if link.isForAccessCheck {
+                pool.access.checkFailed()
+            } else if link.owner !== pool.idle {
+                pool.idle.takeOfAnyUser()?.releaseAnswered()
+            }
             pool.context.boundReached("maxclients of Redis", "new connections to Redis wait")
         default: return .masterIsUnusable
         }

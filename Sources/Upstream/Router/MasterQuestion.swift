@@ -1,12 +1,31 @@
 import Forwarding
 import RESP
 
-/// What one client behind routes or a cluster asks the master that speaks for all, on a link for that alone.
+/// What one client asks the master that speaks for all, on a link for that alone.
 public final class MasterQuestion {
+    /// What an AUTH or a HELLO asks for.
+    public struct Login {
+        let user: [UInt8]?
+        let password: [UInt8]
+        /// Nil for AUTH.
+        let protocolVersion: Int?
+
+        public init(user: [UInt8]?, password: [UInt8], protocolVersion: Int?) {
+            self.user = user
+            self.password = password
+            self.protocolVersion = protocolVersion
+        }
+    }
+
+    /// A longer HELLO does more than log in.
+    private static let loginArgumentsMax: Int = 5
+
     public let arguments: [[UInt8]]
     private let group: ServerGroup
-    /// As whom it is asked; nil for a login, whose link nobody uses afterwards.
+    /// As whom it is asked; nil for a login.
     private let state: SessionState?
+    /// Nil unless the link is one of that user's after Redis has accepted the request.
+    private var login: Login?
     private let answered: () -> Void
     /// Whether another pool may consent in place of a late master, as it may to a login, which each link repeats.
     var isGrantedByAnyPool = false
@@ -17,6 +36,11 @@ public final class MasterQuestion {
     /// - Parameter answered: is called when ``poll()`` has more to tell.
     public init(_ arguments: [[UInt8]], to group: ServerGroup, as state: SessionState?, answered: @escaping () -> Void) {
         (self.arguments, self.group, self.state, self.answered) = (arguments, group, state, answered)
+    }
+
+    public convenience init(_ arguments: [[UInt8]], to group: ServerGroup, checking login: Login, answered: @escaping () -> Void) {
+        self.init(arguments, to: group, as: nil, answered: answered)
+        self.login = arguments.count <= Self.loginArgumentsMax ? login : nil
     }
 
     /// Returns the answer. Until there is one, asks if it can, also again after a lost link.
@@ -33,17 +57,30 @@ public final class MasterQuestion {
     /// - Parameter mayRefuse: whether an error of `server` is the answer.
     private func ask(_ server: UpstreamPool, mayRefuse: Bool) {
         guard askedAt[server.index] == nil, mayRefuse || state == nil || isGrantedByAnyPool else { return }
-        let forLogin = SessionState(identity: server.access.isKnownToWantPassword() ? SessionState.unauthenticated : 0)
+        var forLogin: SessionState { SessionState(identity: server.access.isKnownToWantPassword() ? SessionState.unauthenticated : 0) }
         let there = group.linkState(for: state ?? forLogin, at: server)
         if state != nil, let refusal = server.acceptance(of: there, slot: 0).refusal {
             if mayRefuse { answer = .error(refusal) }
             return
         }
-        let question = ServerQuestion(CommandWriter.encode(arguments), isOfClient: state == nil) { [weak self, isLogin = state == nil] result in
-            if let link = result?.link { if isLogin { link.discard() } else { server.idle.takeBack(link) } }
+        let question = ServerQuestion(CommandWriter.encode(arguments), isOfClient: state == nil) { [weak self, state, login] result in
+            if let (link, answer) = result {
+                if state != nil {
+                    server.idle.takeBack(link)
+                } else if let login, answer.errorText == nil {
+                    link.loggedIn(by: login)
+                    server.idle.keep(link)
+                } else {
+                    // An error does not tell which user the link has now.
+                    link.discard()
+                }
+            }
             self?.received(result?.answer, from: server, mayRefuse: mayRefuse)
         }
-        guard let link = server.links.link(carrying: there, for: question) else { return group.follow(server) }
+        question.isAwaitedByClient = true
+        let former = state == nil && server.hasRoute ? server.idle.takeOfAnyUser() : nil
+        former?.lend(to: question)
+        guard let link = former ?? server.links.link(carrying: there, mayCallScripts: false, for: question) else { return group.follow(server) }
         askedAt[server.index] = server.loop.nowMilliseconds
         if link.isReady { question.linkBecameReady(link) }
     }

@@ -169,7 +169,10 @@ public final class ServerGroup: MasterWaiter {
     }
 
     /// Lets the clients that wait at the group's pool try again when those of `server` do.
-    func follow(_ server: UpstreamPool) { server.waiters.add(self) }
+    func follow(_ server: UpstreamPool) {
+        guard server !== pool else { return }
+        server.waiters.add(self)
+    }
 
     public var goesFirst: Bool { true }
 
