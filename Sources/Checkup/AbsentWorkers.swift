@@ -36,6 +36,7 @@ final class AbsentWorkers: RouteSink, WatchEvents {
     func suspend(pool: Int, _ reason: Hold) {}
     func topologyChanged(_ topology: Topology, ofPool pool: Int) {}
     func watchSpeaks(from address: String) {}
+    func connectionFellSilent(to server: SocketAddress) {}
     func readServersChanged(_ servers: ReadServers?, ofPool pool: Int) {}
     func clusterChanged(_ map: ClusterMap, ofPool pool: Int) {}
     func routingChanged() {}

@@ -74,6 +74,7 @@ final class ChannelHub {
     }
 
     var listenerCount: Int { listeners.count }
+    var mayBeSilent: Bool { subscriber.link.mayBeSilent }
 
     func move(to pool: UpstreamPool) {
         subscriber.link.move(to: pool)

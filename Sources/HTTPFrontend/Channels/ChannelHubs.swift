@@ -24,8 +24,9 @@ struct ChannelHubs {
         let pool = connection.pool
         let key = Key(service: connection.service, pool: pool.index, identity: identity)
         let own = hubs[key, default: []]
+        let used = own.filter { $0.listenerCount > 0 && !$0.mayBeSilent }
+        if used.count >= pool.settings.subscriptionLinks, let least = used.min(by: { $0.listenerCount < $1.listenerCount }) { return least }
         if let idle = own.first(where: { $0.listenerCount == 0 }) { return idle }
-        if own.count >= pool.settings.subscriptionLinks, let least = own.min(by: { $0.listenerCount < $1.listenerCount }) { return least }
         let hub = ChannelHub(pool, pool.context, identity: identity)
         hubs[key] = own + [hub]
         return hub

@@ -262,6 +262,12 @@ extension ControlPlane: WatchEvents {
         for (index, worker) in workerMailboxes.enumerated() where loop ?? index == index { worker.post { $0.answered(answer, pool: pool) } }
     }
 
+    func connectionFellSilent(to server: SocketAddress) {
+        for worker in awakeMailboxes {
+            worker.post { $0.context.linksMayBeSilent(to: server) }
+        }
+    }
+
     func watchSpeaks(from address: String) {
         for worker in workerMailboxes { worker.post { $0.watchSpeaks(from: Array(address.utf8)) } }
     }

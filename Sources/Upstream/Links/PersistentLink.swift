@@ -15,6 +15,8 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     private var link: UpstreamLink?
     private var router: Router?
     private var isWanted = false
+    /// When the link was last known to work, in monotonic milliseconds.
+    private var aliveAt = 0
     private var framer = ReplyFramer(nestingDepthMax: PersistentLink.nestingDepthMax)
     /// The received part of the current message.
     private var partial: [UInt8] = []
@@ -49,6 +51,9 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
 
     /// Whether ``send(_:)`` sends now.
     public var isReady: Bool { link?.isReady ?? (router != nil) }
+
+    /// Whether the network may have forgotten its link, so that it should get no further users.
+    public var mayBeSilent: Bool { pool.group.servers.contains { $0.links.retiredAt > aliveAt } && isReady }
 
     /// The link's id at the server, once it is settled.
     var serverID: Int? { isReady ? link?.serverID ?? router?.number.value : nil }
@@ -115,6 +120,7 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     }
 
     private func greet() {
+        aliveAt = context.loop.nowMilliseconds
         stopWaiting()
         (framer, partial) = (ReplyFramer(nestingDepthMax: Self.nestingDepthMax), [])
         send(greeting())
@@ -151,6 +157,8 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     }
 
     private func read(_ bytes: UnsafeRawBufferPointer) {
+        // One of a router's links says nothing about the others.
+        if link != nil { aliveAt = context.loop.nowMilliseconds }
         defer { readingEnded() }
         let (span, source) = (bytes.bindMemory(to: UInt8.self).span, (link: link, router: router))
         var start = 0

@@ -33,6 +33,7 @@ final class ServerQuestion: UpstreamLinkOwner {
         if isConfirmed { link.send(requests) } else { link.sendUnconfirmed(requests) }
     }
 
+    var asksAgainAfterLoss: Bool { true }
     func linkClosed(_ link: UpstreamLink, reason: LinkEnd) { done(nil) }
 
     func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {

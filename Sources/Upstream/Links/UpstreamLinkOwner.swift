@@ -19,6 +19,8 @@ public protocol UpstreamLinkOwner: AnyObject {
     func linkClosed(_ link: UpstreamLink, reason: LinkEnd)
     /// Whether it needs the link to restore subscriptions or other state; see ``AwaitedSubscribers``.
     var goesFirst: Bool { get }
+    /// Whether it only asks questions, so that nothing is lost with the link.
+    var asksAgainAfterLoss: Bool { get }
     /// Whether a blocking command is all that is in flight on the link.
     var hasOnlyBlockingCommand: Bool { get }
     /// Returns about how many replies the server owes, and 0 only if it owes none. Requests that are held back or blocked do not count.
@@ -42,6 +44,7 @@ extension UpstreamLinkOwner {
     public func linkDrained(_ link: UpstreamLink) {}
     public func linkIsEnding(_ link: UpstreamLink) {}
     public var goesFirst: Bool { false }
+    public var asksAgainAfterLoss: Bool { false }
     public var hasOnlyBlockingCommand: Bool { false }
     public func owedReplyCount(on link: UpstreamLink) -> Int { 0 }
     public var awaitedReplyCount: Int? { nil }

@@ -16,6 +16,13 @@ extension LoopContext {
         events?.linkFailed(pool)
     }
 
+    /// Keeps new requests away from the present links to `server`.
+    public func linksMayBeSilent(to server: SocketAddress) {
+        for pool in pools where pool.cluster == nil && pool.lastAddress == "\(server)" {
+            pool.links.retireAll()
+        }
+    }
+
     /// Logs that a link was not clean when it was returned, and the commands before. This must never happen.
     func foundUncleanLink(_ differences: [String], _ trail: [String]) {
         log.error(

@@ -85,6 +85,8 @@ final class AccessProbe: UpstreamLinkOwner {
 
     // MARK: UpstreamLinkOwner
 
+    var asksAgainAfterLoss: Bool { true }
+
     func linkBecameReady(_ link: UpstreamLink) {
         guard link === newcomer else { return }
         let former = self.link

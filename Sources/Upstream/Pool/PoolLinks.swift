@@ -31,6 +31,8 @@ public final class PoolLinks {
     private var denial: (bound: Bound, at: Int)?
     /// Whether the proxy's own password was refused on the last link.
     private var areRefused = false { didSet { if oldValue, !areRefused { pool.context.events?.linksRefused(pool, nil) } } }
+    /// When ``retireAll()`` was last called, in monotonic milliseconds.
+    private(set) var retiredAt = Int.min
     var term = MasterTerm()
 
     init(_ pool: UpstreamPool) { self.pool = pool }
@@ -250,6 +252,23 @@ public final class PoolLinks {
         // Another password may be accepted.
         if areRefused { pool.expectMasterAnew() }
         areRefused = false
+    }
+
+    /// Gives no present link to another client, because the network may have forgotten it. Requests of clients are not cut: after a mere
+    /// gap, their replies still come.
+    func retireAll() {
+        retiredAt = pool.loop.nowMilliseconds
+        let present = all.values.filter { !$0.isUnblocking && $0.owner != nil }
+        for link in present {
+            link.isSpent = true
+            makeOptional(link)
+        }
+        pool.idle.releaseSpent()
+        for link in present where !link.isReady || link.owner?.asksAgainAfterLoss ?? false {
+            link.fence()
+        }
+        pool.sharedLinks.handOverReads()
+        pool.waiters.wakeLater()
     }
 
     /// Cuts all links but those that end blocking commands.

@@ -14,6 +14,8 @@ package protocol ContactEvents: AnyObject {
     var listeners: [SocketAddress] { get }
     /// Called when the watch has connected to Redis from this local address. Clients that use MONITOR don't see the watch's commands.
     func watchSpeaks(from address: String)
+    /// Called when the watch's connection to this server has timed out, and a new one is answered. A firewall may have forgotten all older ones.
+    func connectionFellSilent(to server: SocketAddress)
 }
 
 /// What it takes to ask the servers and sentinels of one pool: the control loop, the log, the settings and the logins. It has no way to the clients.

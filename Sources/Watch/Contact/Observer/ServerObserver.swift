@@ -23,6 +23,8 @@ package final class ServerObserver {
     private var overdueTimer: LoopTimer?
     private var isDelivering = false
     private var needsNewConnection = false
+    /// Whether a connection has timed out since the server's last answer.
+    private var hasTimedOut = false
     private var refusalBackoff = ReconnectBackoff(minMilliseconds: 250, maxMilliseconds: 5000)
     private var pausedUntil = 0
     private var interruptedAt = 0
@@ -147,6 +149,9 @@ package final class ServerObserver {
         switch answer {
         case .found(var report, let address, _):
             report.receivedAt = MonotonicClock.wallMilliseconds()
+            if exchange(&hasTimedOut, with: false) {
+                context.process.connectionFellSilent(to: address)
+            }
             remember(report, from: address)
             refusalBackoff.succeeded()
             answeredAt = now
@@ -154,6 +159,7 @@ package final class ServerObserver {
             health.answered(report.condition, now: now)
             deliver(.answered(report, from: address))
         case .lost(let failure) where failure.kind == .timedOut:
+            hasTimedOut = true
             pausedUntil = now + Self.retryMilliseconds
             let action = health.connectionTimedOut(gapMilliseconds: context.gapMilliseconds, now: now)
             deliver(action == .retry ? .interrupted : .lost(failure))
