@@ -36,8 +36,7 @@ final class Worker {
     private var sweepTimer: LoopTicker?
     private var dormancy: Dormancy
     private var trimmer = MemoryTrimmer()
-    /// The clients that have come while the loop wakes.
-    private var arrivals: [(socket: AcceptedSocket, front: Front, service: Int)] = []
+    private lazy var arrivals = Arrivals { [unowned self] in serve($0.socket, $0.front, service: $0.service) }
     private var sweepCount = 0
     /// The pools that a reload has removed. One that returns gets its index again.
     private var gonePools: Set<Int> = []
@@ -217,7 +216,13 @@ final class Worker {
     /// - Parameter service: the index of the service that the client has connected to.
     func serve(_ accepted: AcceptedSocket, _ front: Front, service: Int) {
         expectClients()
-        guard dormancy.isAwake else { return arrivals.append((accepted, front, service)) }
+        guard dormancy.isAwake else { return arrivals.add((accepted, front, service)) }
+        // While the process ends, the first loop may have reported already that it has no clients left.
+        switch context.index == 0 || context.isEnding ? .serves : LinkTrial(for: context.services[service].pool).verdict() {
+        case .serves: break
+        case .awaits(let server): return arrivals.add((accepted, front, service), awaiting: server)
+        case .isRefused: return passToFirstLoop(accepted, front, service: service)
+        }
         rouseNextLoop()
         let owner = context.clients.reserve()
         context.counters.connections[front] += 1
@@ -230,6 +235,15 @@ final class Worker {
         context.clients.fill(owner, connection)
         noteClient(1, of: connection.pool)
         if isDraining, front == .resp || webEnd == nil { connection.drain() }
+    }
+
+    /// That loop never gives up its links.
+    private func passToFirstLoop(_ accepted: AcceptedSocket, _ front: Front, service: Int) {
+        peers.mailboxes[0].post { [load] first in
+            load.clients.add(front, -1)
+            first.load.clients.add(front, 1)
+            first.serve(accepted, front, service: service)
+        }
     }
 
     private func noteClient(_ difference: Int, of pool: UpstreamPool) {
@@ -366,7 +380,7 @@ final class Worker {
         dormancy.controlAnswered()
         context.demand = .expected
         for pool in context.pools { pool.sweep(now: loop.nowMilliseconds) }
-        for arrival in exchange(&arrivals, with: []) { serve(arrival.socket, arrival.front, service: arrival.service) }
+        arrivals.tryAgain()
     }
 
     /// The acceptor takes the idle loops in order, so the next client's link is ready before that client comes.

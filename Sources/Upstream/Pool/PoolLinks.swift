@@ -30,9 +30,11 @@ public final class PoolLinks {
     /// The bound that has last denied a link, and when, in monotonic milliseconds.
     private var denial: (bound: Bound, at: Int)?
     /// Whether the proxy's own password was refused on the last link.
-    private var areRefused = false { didSet { if oldValue, !areRefused { pool.context.events?.linksRefused(pool, nil) } } }
+    private(set) var areRefused = false { didSet { if oldValue, !areRefused { pool.context.events?.linksRefused(pool, nil) } } }
     /// When ``retireAll()`` was last called, in monotonic milliseconds.
     private(set) var retiredAt = Int.min
+    /// When a link last ended without having settled.
+    private(set) var failedAt = Int.min
     var term = MasterTerm()
 
     init(_ pool: UpstreamPool) { self.pool = pool }
@@ -242,7 +244,10 @@ public final class PoolLinks {
 
     /// Removes a link that has ended. After one that did not settle, the next attempt is left to the sweep, because it could fail at once again.
     func forget(_ link: UpstreamLink, wasSettling: Bool) {
-        if wasSettling { settlingCount -= 1 }
+        if wasSettling {
+            settlingCount -= 1
+            failedAt = pool.loop.nowMilliseconds
+        }
         guard all.removeValue(forKey: ObjectKey(link)) != nil else { return }
         pool.census.addLinks(-1)
         pool.context.files.giveBack()
