@@ -379,6 +379,7 @@ final class Worker {
     func woke() {
         dormancy.controlAnswered()
         context.demand = .expected
+        context.assumeRestarts()
         for pool in context.pools { pool.sweep(now: loop.nowMilliseconds) }
         arrivals.tryAgain()
     }

@@ -9,6 +9,14 @@ public enum LoopDemand {
 }
 
 extension LoopContext {
+    /// Forgets what a restart of a server would undo. A loop notices one only by a lost link, and this loop has had none.
+    public func assumeRestarts() {
+        for pool in pools {
+            pool.distrustServer()
+            pool.scripts.serverMayBeEmpty()
+        }
+    }
+
     /// Closes the links that nobody uses. Returns whether the loop has no link left, and needs none.
     public func releaseUnusedLinks() -> Bool {
         for pool in pools where !pool.links.all.isEmpty {

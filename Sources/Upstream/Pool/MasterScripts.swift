@@ -22,8 +22,12 @@ public final class MasterScripts {
 
     var known: [[UInt8]] { cache.scripts }
 
-    /// Whether the scripts are being loaded, so that none may be called yet.
-    var isLoading: Bool { loadingSince != nil }
+    private var isLoading: Bool { loadingSince != nil }
+
+    /// Whether no script may be called yet. While the server is away, a client's link could be the first to find it back.
+    var areMissing: Bool {
+        isLoading || pool.links.isLost && generation == .max && !cache.isEmpty && pool.access.mayServeOwnUser && !pool.links.isAnyReady
+    }
 
     /// Notes a change to the server's scripts. Returns whether it is new.
     func note(_ event: ScriptEvent) -> Bool {
@@ -63,6 +67,7 @@ public final class MasterScripts {
             generation = current
             return
         }
+        guard pool.access.mayServeOwnUser else { return }
         let loader = ServerQuestion(cache.requests, count: cache.scripts.count) { [unowned self] answered in
             loadingSince = nil
             if let link = answered?.link {
