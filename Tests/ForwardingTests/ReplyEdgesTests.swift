@@ -17,7 +17,7 @@ import Testing
             let reply = bytes("*3\r\n$9\r\nsubscribe\r\n$\(length)\r\n") + [UInt8](repeating: 58, count: length) + bytes("\r\n:17\r\n")
             for step in [1, 2, 7, 31, 32, 33, 100_000] {
                 let edges = edges(reply, by: step)
-                #expect(edges.firstElement.map { text($0) } == "subscribe")
+                #expect(edges.firstElement == "subscribe")
                 #expect(edges.lastInteger == 17)
             }
         }
@@ -37,7 +37,7 @@ import Testing
             let reply = bytes(other)
             #expect(!ReplyEdges(whole: reply.span).isMessage, "\(other)")
             #expect(!edges(reply, by: 1).isMessage, "\(other)")
-            #expect(text(ReplyEdges(whole: reply.span).firstElement ?? []) == text(edges(reply, by: 1).firstElement ?? []))
+            #expect(ReplyEdges(whole: reply.span).firstElement == edges(reply, by: 1).firstElement)
         }
     }
 

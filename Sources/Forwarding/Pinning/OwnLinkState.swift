@@ -138,6 +138,12 @@ struct OwnLinkState: ~Copyable {
         return !isEndless
     }
 
+    /// Notes `count` more plain reads and writes behind one whose reply is awaited.
+    mutating func expectPlain(_ count: Int) {
+        queuedCount &+= count
+        awaited.appendPlain(count)
+    }
+
     /// Notes that RESET was sent. Nothing is sent after it until its reply has arrived.
     mutating func expectReset() {
         silence = .none

@@ -31,11 +31,37 @@ struct PinnedReplies {
         return isPush ? .none : answered(marker, edges)
     }
 
-    private func forgetFirstRequest() {
-        if record.transaction.isOpen {
-            record.transaction.keepFirst(of: record.link.sent)
+    /// Notes the whole replies from `start` on that confirm nothing: messages, or else successes of plain requests.
+    ///
+    /// - Parameter bytesMax: a longer reply needs a closer look.
+    func plainRepliesArrived(_ bytes: Span<UInt8>, from start: Int, bytesMax: Int) -> (count: Int, end: Int) {
+        guard record.standing.tracking == nil else { return (0, start) }
+        let isSubscribed = record.standing.isSubscribed
+        let countMax = isSubscribed ? (record.link.awaited.isEmpty ? Int.max : 0) : record.link.awaited.leadingPlainCount
+        var count = 0
+        var end = start
+        while count < countMax, end < bytes.count {
+            let marker = bytes[end]
+            guard let next = ReplyFramer.wholeReply(bytes, from: end) ?? ReplyFramer.wholeShortArray(bytes, from: end), next &- end <= bytesMax,
+                isSubscribed ? ReplyEdges.isMessage(bytes.extracting(end..<next)) : marker != UInt8(ascii: "-") && marker != UInt8(ascii: ">")
+            else { break }
+            count &+= 1
+            end = next
         }
-        record.link.sent.removeFirst()
+        if count > 0, !isSubscribed {
+            record.link.awaited.removeLeadingPlain(count)
+            forgetFirstRequests(count)
+        }
+        return (count, end)
+    }
+
+    private func forgetFirstRequest() { forgetFirstRequests(1) }
+
+    private func forgetFirstRequests(_ count: Int) {
+        if record.transaction.isOpen {
+            record.transaction.keepFirst(count, of: record.link.sent)
+        }
+        record.link.sent.removeFirst(count)
     }
 
     private func answered(_ marker: UInt8, _ edges: ReplyEdges) -> OwnReplyEffect {
@@ -144,7 +170,7 @@ struct PinnedReplies {
             return record.standing.isSubscribed
         }
         guard let word = edges.firstElement, let total = edges.lastInteger else { return false }
-        switch String(decoding: word, as: UTF8.self) {
+        switch word {
         case "subscribe": confirmed(.channel, isNew: true, total: total)
         case "psubscribe": confirmed(.pattern, isNew: true, total: total)
         case "ssubscribe": confirmed(.shard, isNew: true, total: total)

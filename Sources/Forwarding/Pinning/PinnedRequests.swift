@@ -23,6 +23,8 @@ struct PinnedRequests {
 
     /// Whether Redis refuses nearly all commands, as it does for a subscriber with version 2 of the protocol.
     var isOnlyListening: Bool { record.standing.isSubscribed && protocolVersion == 2 }
+    /// The rest of the memory is for the request that crosses this line.
+    private var keptBytesMax: Int { rules.clientMemoryBytes / 4 * 3 }
     private var mayQueueNext: Bool { record.transaction.isOpen || record.link.asksForTransaction }
     /// Whether Redis would run the next command at once, and answer it.
     private var runsNext: Bool { record.link.answersNext && !record.link.isUnconfirmed && !mayQueueNext && !isOnlyListening }
@@ -50,8 +52,39 @@ struct PinnedRequests {
                 note(kind, argumentCount: frame.argumentCount, blocks: kind.blocks(request), request)
             }
             end &+= frame.byteCount
+            if end < bytes.count, kind == .plain || kind == .read {
+                end = notePlainRequests(bytes, from: end, countMax: awaitedMax - pin.awaitedCount, kinds)
+            }
         }
         return end > start ? .forward(end: end) : nil
+    }
+
+    /// Notes the plain reads and writes behind one that has passed the checks. They change nothing that the checks read. Returns their end.
+    private func notePlainRequests(_ bytes: Span<UInt8>, from start: Int, countMax: Int, _ kinds: CommandKinds) -> Int {
+        guard pin.areRepliesCounted, !isRerunning, !binding.isPlanned || !readsElsewhere else { return start }
+        let limits = rules.limits
+        let keeps = rules.keepsClients
+        let now = record.link.nowMilliseconds
+        let endMax = min(bytes.count, start + max(0, min(keptBytesMax, record.link.sent.bytesMax) - record.link.sent.totalBytes))
+        var end = start
+        var count = 0
+        var reads = 0
+        while count < countMax, let frame = RequestScanner.wholeRequest(bytes.extracting(end..<endMax), limits: limits) {
+            let kind = Request(frame, in: bytes.extracting(end..<endMax), kinds).kind
+            guard kind == .read || kind == .plain else { break }
+            if keeps {
+                record.link.sent.announce(kind, byteCount: frame.byteCount, at: now)
+            }
+            reads &+= kind == .read ? 1 : 0
+            count &+= 1
+            end &+= frame.byteCount
+        }
+        if keeps {
+            record.link.sent.keep(bytes.extracting(start..<end))
+        }
+        record.link.expectPlain(count)
+        rules.tally.sentRun(count, reads: reads)
+        return end
     }
 
     private func joinsRun(_ kind: CommandKind, _ request: Span<UInt8>) -> Bool {
@@ -101,7 +134,7 @@ struct PinnedRequests {
     /// A long pipeline goes on only while its requests can be kept for a failover.
     private func hasRoom(awaitedMax: Int) -> Bool {
         let count = record.link.awaited.count
-        return count < awaitedMax && (count < rules.inFlightMax || record.link.sent.totalBytes < rules.clientMemoryBytes / 4 * 3)
+        return count < awaitedMax && (count < rules.inFlightMax || record.link.sent.totalBytes < keptBytesMax)
     }
 
     /// Returns whether a request must wait for the replies in flight.

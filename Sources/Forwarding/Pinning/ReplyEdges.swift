@@ -58,7 +58,7 @@ public struct ReplyEdges: Sendable {
     public var isMessage: Bool { isWholeMessage || Self.isMessage(head.span.extracting(0..<headCount)) }
 
     /// Returns whether `reply` begins like `*3\r\n$7\r\nmessage\r\n`, or the same with `pmessage`, `smessage` or as a push.
-    private static func isMessage(_ reply: Span<UInt8>) -> Bool {
+    static func isMessage(_ reply: Span<UInt8>) -> Bool {
         guard reply.count > 16, reply[0] == UInt8(ascii: "*") || reply[0] == UInt8(ascii: ">"), reply[2] == ASCII.carriageReturn,
             reply[4] == UInt8(ascii: "$"), reply[6] == ASCII.carriageReturn
         else { return false }
@@ -75,30 +75,22 @@ public struct ReplyEdges: Sendable {
     }
 
     /// The first element of an array or push, if it is a short bulk string.
-    public var firstElement: ArraySlice<UInt8>? {
+    public var firstElement: String? {
         // *3\r\n$9\r\nsubscribe\r\n…
-        let head = Self.bytes(head.span, headCount)
-        guard marker == UInt8(ascii: "*") || marker == UInt8(ascii: ">"), let lengthAt = head.firstIndex(of: UInt8(ascii: "$")),
-            let lineEnd = head[lengthAt...].firstIndex(of: ASCII.lineFeed)
+        let head = head.span.extracting(0..<headCount)
+        guard marker == UInt8(ascii: "*") || marker == UInt8(ascii: ">"),
+            let lengthAt = ByteSearch.firstIndex(of: UInt8(ascii: "$"), in: head, from: 0),
+            let lineEnd = ByteSearch.firstIndex(of: ASCII.lineFeed, in: head, from: lengthAt),
+            let end = ByteSearch.firstIndex(of: ASCII.carriageReturn, in: head, from: lineEnd)
         else { return nil }
-        let rest = head[(lineEnd + 1)...]
-        guard let end = rest.firstIndex(of: ASCII.carriageReturn) else { return nil }
-        return rest[..<end]
+        return head.extracting((lineEnd + 1)..<end).withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
     }
 
     /// The integer at the end of the reply; nil if there is none.
     public var lastInteger: Int? {
-        let tail = Self.bytes(tail.span, tailCount)
-        guard tail.count > 2, tail.suffix(2).elementsEqual([ASCII.carriageReturn, ASCII.lineFeed]),
-            let colon = tail.lastIndex(of: UInt8(ascii: ":"))
+        guard tailCount > 2, tail[tailCount - 2] == ASCII.carriageReturn, tail[tailCount - 1] == ASCII.lineFeed,
+            let colon = (0..<tailCount).last(where: { tail[$0] == UInt8(ascii: ":") })
         else { return nil }
-        let digits = Array(tail[(colon + 1)..<(tail.count - 2)])
-        return Decimal.parse(digits.span).map { Int($0) }
-    }
-
-    private static func bytes(_ edge: Span<UInt8>, _ count: Int) -> [UInt8] {
-        var bytes: [UInt8] = []
-        bytes.append(edge, in: 0..<count)
-        return bytes
+        return Decimal.parse(tail.span.extracting((colon + 1)..<(tailCount - 2))).map { Int($0) }
     }
 }

@@ -190,6 +190,30 @@ struct ExpectationQueue {
         }
     }
 
+    /// Adds `added` plain expectations behind a plain one.
+    mutating func appendPlain(_ added: Int) {
+        assert(last == .plain, "Cannot continue a run that has not begun")
+        count += added
+        entries.updateLast { $0.count += added }
+    }
+
+    /// How many of the next replies are plain.
+    var leadingPlainCount: Int {
+        guard let first = entries.first, case .plain = first.expectation else { return 0 }
+        return first.count
+    }
+
+    mutating func removeLeadingPlain(_ removed: Int) {
+        let left = leadingPlainCount - removed
+        assert(left >= 0, "Cannot remove other expectations as plain ones")
+        count -= removed
+        if left > 0 {
+            entries.first = (.plain, left)
+        } else {
+            entries.dropFirst()
+        }
+    }
+
     /// The expectation for the next reply; nil if none is awaited.
     var first: ReplyExpectation? { entries.first?.expectation }
     /// The expectation for the last reply.

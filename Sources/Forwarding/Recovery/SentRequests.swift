@@ -51,6 +51,16 @@ struct SentRequests: ~Copyable {
         totalBytes += request.count
     }
 
+    /// Adds a request that fits, without its bytes. Those must follow by ``keep(_:)``, together with the bytes of the requests beside it.
+    @inline(__always) mutating func announce(_ kind: CommandKind, byteCount: Int, at now: Int) {
+        entries.append(Entry(kind: kind, byteCount: byteCount, isKept: true, sentAt: now))
+    }
+
+    mutating func keep(_ announced: Span<UInt8>) {
+        announced.withUnsafeBytes { bytes.append($0) }
+        totalBytes += announced.count
+    }
+
     /// Adds a request that is sent in pieces.
     mutating func appendBegun(_ kind: CommandKind, at now: Int) {
         entries.append(Entry(kind: kind, byteCount: 0, isKept: false, sentAt: now))
@@ -105,19 +115,30 @@ struct SentRequests: ~Copyable {
         return appendFirst(to: &request) ? request : nil
     }
 
-    /// Returns false if the first request was not kept.
-    func appendFirst(to output: inout [UInt8]) -> Bool {
-        guard let first = entries.first, first.isKept else { return false }
-        bytes.withSpan { output.append($0, in: 0..<min(first.byteCount, $0.count)) }
+    /// Returns false if any of the first `count` requests was not kept.
+    func appendFirst(_ count: Int = 1, to output: inout [UInt8]) -> Bool {
+        let (all, kept) = lengths(ofFirst: count)
+        guard count <= entries.count, kept == all, kept > 0 else { return false }
+        bytes.withSpan { output.append($0, in: 0..<min(kept, $0.count)) }
         return true
     }
 
-    /// Notes that the first request was answered.
-    mutating func removeFirst() {
-        guard let first = entries.first else { return }
-        totalBytes -= first.byteCount
-        if first.isKept { bytes.consume(min(first.byteCount, bytes.count)) }
-        entries.dropFirst()
+    /// Notes that the first `count` requests were answered.
+    mutating func removeFirst(_ count: Int = 1) {
+        let (all, kept) = lengths(ofFirst: count)
+        totalBytes -= all
+        bytes.consume(min(kept, bytes.count))
+        entries.dropFirst(min(count, entries.count))
+    }
+
+    @inline(__always) private func lengths(ofFirst count: Int) -> (all: Int, kept: Int) {
+        var sums = (all: 0, kept: 0)
+        for index in 0..<min(count, entries.count) {
+            let entry = entries[index]
+            sums.all &+= entry.byteCount
+            sums.kept &+= entry.isKept ? entry.byteCount : 0
+        }
+        return sums
     }
 
     /// Returns all requests, oldest first, given that the last `unsentBytes` of the link did not reach the kernel.

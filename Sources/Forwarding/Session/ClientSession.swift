@@ -242,6 +242,15 @@ public struct ClientSession: ~Copyable {
         return effect
     }
 
+    /// Does the same for the whole replies from `start` on that change nothing, and have at most `bytesMax` bytes each. Returns their end.
+    public mutating func plainOwnRepliesArrived(_ bytes: Span<UInt8>, from start: Int, bytesMax: Int) -> Int {
+        guard let pin else { return start }
+        let (count, end) = PinnedReplies(record: pin.record, rules: rules).plainRepliesArrived(bytes, from: start, bytesMax: bytesMax)
+        window.repliesArrivedApart(count)
+        window.sizes.add(bytes: 0, completed: count)
+        return end
+    }
+
     /// Notes that another client has redirected its invalidations to this one, which needs its own link from now on.
     public mutating func becameRedirectionTarget() { begunRecord().standing.isRedirectionTarget = true }
 

@@ -20,9 +20,9 @@ struct ClientTransaction {
     /// Whether the transaction has lost its link, and can still be queued on the next one.
     var continuesElsewhere: Bool { !isOpen && !queued.isEmpty }
 
-    /// Keeps the first of the `sent` requests, which Redis has answered.
-    mutating func keepFirst(of sent: borrowing SentRequests) {
-        if queued.count > sent.bytesMax || !sent.appendFirst(to: &queued) {
+    /// Keeps the first `count` of the `sent` requests, which Redis has answered.
+    mutating func keepFirst(_ count: Int, of sent: borrowing SentRequests) {
+        if queued.count > sent.bytesMax || !sent.appendFirst(count, to: &queued) {
             lacksQueued = true
         }
     }

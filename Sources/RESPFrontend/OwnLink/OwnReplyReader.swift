@@ -123,6 +123,10 @@ struct OwnReplyReader {
                     return (start, .replaced(by: replacement, end: end))
                 }
                 start = end
+                if start < bytes.count, own.link != nil, !isEndless {
+                    let bytesMax = min(pool.settings.client.largeReplyBytes, context.traffic.notableReplyBytes - 1)
+                    start = client.session.plainOwnRepliesArrived(span, from: start, bytesMax: bytesMax)
+                }
             }
         }
         return (start, nil)
