@@ -6,7 +6,13 @@ import RESP
 
 /// A server at the end of in-memory sockets. It answers handshakes, and leaves all other replies to the test.
 final class MemoryServer {
+    enum Welcome {
+        case served, ignored
+        case refused(String)
+    }
+
     final class Connection: StreamCarrier {
+        fileprivate var welcome = Welcome.served
         fileprivate var socket: StreamSocket?
         private let loop: EventLoop
         /// The unanswered requests, as lines of words.
@@ -16,6 +22,8 @@ final class MemoryServer {
         fileprivate init(_ loop: EventLoop) { self.loop = loop }
 
         func carry(_ bytes: UnsafeRawBufferPointer) -> Int {
+            if case .refused(let error) = welcome { send(error) }
+            guard case .served = welcome else { return bytes.count }
             for request in KeptRequest.all(in: bytes.bindMemory(to: UInt8.self).span) {
                 let words = RequestArguments.all(of: request.span).map { String(decoding: $0, as: UTF8.self) }
                 switch words[0].uppercased() {
@@ -43,6 +51,7 @@ final class MemoryServer {
         }
     }
 
+    var newConnections = Welcome.served
     private(set) var connections: [Connection] = []
     /// Those with unanswered requests.
     var busy: [Connection] { connections.filter { !$0.requests.isEmpty && !$0.isClosed } }
@@ -52,6 +61,7 @@ final class MemoryServer {
             let connection = Connection(loop)
             let socket = StreamSocket(loop, carrier: connection, peer: nil, delegate: link)
             connection.socket = socket
+            connection.welcome = newConnections
             connections.append(connection)
             loop.atTurnEnd { link.streamOpened(socket) }
             return socket

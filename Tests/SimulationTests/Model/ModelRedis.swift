@@ -41,6 +41,8 @@ final class ModelRedis: ModelListener {
     var busyUntil = 0
     /// Keeps a client's state from being restored while shared links work.
     var isBusyForOptions = false
+    /// Whether it has reached `maxclients`.
+    var isFull = false
     /// How long a subscription to each channel takes, in milliseconds.
     var subscriptionDelays: [String: Int] = [:]
     /// Such a file keeps no offset.
@@ -103,6 +105,10 @@ final class ModelRedis: ModelListener {
     func hasEverHad(_ value: String) -> Bool { (data.lists.values + formerLists).contains { $0.lastIndex(of: value) != nil } }
 
     func accept(_ end: WireEnd) {
+        guard !isFull else {
+            end.send(ReplyValue.error("ERR max number of clients reached").encoded)
+            return end.close()
+        }
         let connection = ModelConnection(end, in: process)
         connection.valueArrived = { [unowned self, unowned connection] in RedisCommands(server: self, connection: connection).answer($0.words) }
         connections = openConnections + [connection]

@@ -28,6 +28,7 @@ final class WireEnd {
     private var unsent: [Segment] = []
     private var isTransmitting = false
     private var stuckSince: Int?
+    private var isSilent = false
     /// Its own, so that the order in which a process serves its sockets changes no delay.
     private var random: SeededGenerator
 
@@ -64,6 +65,12 @@ final class WireEnd {
         }
     }
 
+    /// Drops all packets in both directions from now on, as a firewall does that has forgotten the connection.
+    func fallSilent() {
+        isSilent = true
+        peer?.isSilent = true
+    }
+
     func dismantle() { becameReadable = {} }
 
     private func finish(with segment: Segment) {
@@ -86,7 +93,9 @@ final class WireEnd {
     private func transmit() {
         isTransmitting = false
         guard let peer, !unsent.isEmpty else { return }
-        guard host.side == peer.host.side, host.addresses.contains(address), peer.host.addresses.contains(peer.address) else { return retransmit() }
+        guard !isSilent, host.side == peer.host.side, host.addresses.contains(address), peer.host.addresses.contains(peer.address) else {
+            return retransmit()
+        }
         stuckSince = nil
         let segments = Array(unsent.prefix(random.chance(70) ? unsent.count : 1))
         unsent.removeFirst(segments.count)

@@ -119,7 +119,7 @@ final class WatchJudge {
         watch = current
         let agreement = current.agreement
         if world.stranger.acceptedCount > 0 { violated("a server was asked that only liars name") }
-        if proxy.localCount > world.clients.count { violated("the proxy has connected to itself") }
+        if proxy.localCount > world.connectionCount { violated("the proxy has connected to itself") }
         let hasMoved = agreement.adopted?.endpoint != adopted?.endpoint
         if let claim = agreement.adopted, claim != adopted { judgeAdoption(of: claim, majority: agreement.majority) }
         adopted = agreement.adopted

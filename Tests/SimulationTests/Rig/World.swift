@@ -28,6 +28,8 @@ final class World {
     private var proxies: [VirtualProxy] = []
     /// The proxy's flags, at its start and at each reload.
     var flags = ["sentinel": "sentinel0:26379,sentinel1:26379,sentinel2:26379"]
+    /// The connections that clients of any kind have made.
+    private(set) var connectionCount = 0
     /// Called for each sentinel that joins the group.
     var sentinelJoined: (ModelSentinel) -> Void = { _ in }
     /// Those that were replaced. Their last messages may still be on their way.
@@ -101,6 +103,7 @@ final class World {
     }
 
     func connect(to proxy: VirtualProxy) -> WireEnd {
+        connectionCount += 1
         guard case .connected(let end) = network.connect(from: proxy.host, to: SocketAddress(proxy.host.addresses[0], port: proxy.port)) else {
             preconditionFailure("Cannot connect to the proxy")
         }
