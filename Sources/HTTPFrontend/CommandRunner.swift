@@ -144,7 +144,9 @@ struct CommandRunner {
         if !command.isLarge, !command.isRerun, isShared || script.map({ pool.mayShare($0, as: seen.identity) }) == true {
             answer = client.dispatcher.link(for: request, script == nil ? .commands(1) : .script, reads: 0, at: pool, for: seen)
         } else {
-            let use = DedicatedUse(isRerun: command.isRerun, translation: translation, isNew: client.unfinished?.returned?.wasCutShort == true)
+            let use = DedicatedUse(
+                isRerun: command.isRerun, blocks: kind.blocks(request), translation: translation,
+                isNew: client.unfinished?.returned?.wasCutShort == true)
             answer = dedicatedLink(use, mayBlock: !isShared && translation == nil, seen)
         }
         guard send(command, kind, by: answer, seen, translation) else { return false }

@@ -9,7 +9,11 @@ public struct DedicatedUse: Equatable, Sendable {
     /// Whether the link must be a new one, which shows that the server answers. Idle links may have ended together with one that was lost.
     let isNew: Bool
 
-    public init(isRerun: Bool = false, translation: ReplyTranslation? = nil, isNew: Bool = false) {
+    /// Whether the link is among the few for second tries. A blocking read needs a link in any case, and would keep its place for long.
+    let countsAsRerun: Bool
+
+    public init(isRerun: Bool = false, blocks: Bool = false, translation: ReplyTranslation? = nil, isNew: Bool = false) {
+        countsAsRerun = isRerun && !blocks
         (self.isRerun, self.translation, self.isNew) = (isRerun, translation, isNew || isRerun)
     }
 }

@@ -88,7 +88,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     let loop: EventLoop
     private let newcomers: NewcomerWindow
     private let clients: ConnectionTable
-    private(set) var link: UpstreamLink? { didSet { if isForRerun, link == nil { pool.dedicatedLinks.rerunLinkEnded() } } }
+    private(set) var link: UpstreamLink? { didSet { if let use, use.countsAsRerun, link == nil { pool.dedicatedLinks.rerunLinkEnded() } } }
     public internal(set) var session: SharedLinkSession
     private(set) var isRetired = false
     private var hasScripts: Bool

@@ -23,11 +23,11 @@ public final class DedicatedLinks {
 
     /// Returns a link for one request; nil while there is no master, or if too many requests run again.
     func link(_ use: DedicatedUse, carrying state: SessionState) -> SharedLink? {
-        guard !use.isRerun || rerunLinkCount < Self.rerunLinksMax else { return nil }
+        guard !use.countsAsRerun || rerunLinkCount < Self.rerunLinksMax else { return nil }
         var carried = state
         carried.name = pool.settings.sharedLinkName
         let link = SharedLink(pool, pool.context, state: carried, mayCallScripts: !use.isRerun && use.translation == nil, isNew: use.isNew, use: use)
-        if use.isRerun, link != nil { rerunLinkCount += 1 }
+        if use.countsAsRerun, link != nil { rerunLinkCount += 1 }
         return link
     }
 

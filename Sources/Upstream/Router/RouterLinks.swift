@@ -417,6 +417,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             context.traffic.failed(request.span, .unknown, of: router.client)
             return false
         }
+        // A blocking read has own links in any case, and would keep its place within the bound for long.
+        guard !KeptRequest.kind(of: request.span, context.kinds).blocks(request.span) else { return true }
         // The read that has ended a link was the first one there, so those beyond the bound can share.
         if !isRerunning, pool.dedicatedLinks.beginRerun(at: router.group.servers) { (isRerunning, usesOwn, hasLostLink) = (true, true, true) }
         return true
