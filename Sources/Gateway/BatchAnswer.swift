@@ -25,6 +25,7 @@ public final class BatchAnswer: Equatable {
     private let look: UpstashRules
     private let bytesMax: Int
     private var remaining: Int
+    private let replyCount: Int
     private var body: [UInt8] = []
     /// Bytes of the body already sent.
     private var sentBytes = 0
@@ -46,8 +47,16 @@ public final class BatchAnswer: Equatable {
         self.isTransaction = isTransaction
         self.bytesMax = bytesMax
         // A transaction has a reply for MULTI, for each command and for EXEC.
-        remaining = isTransaction ? count + 2 : count
+        replyCount = isTransaction ? count + 2 : count
+        remaining = replyCount
         if !isTransaction { beginList() }
+    }
+
+    /// Forgets the replies to a transaction that has lost its link before its result. Returns false if Redis has refused a part of it.
+    public func beginAgain() -> Bool {
+        guard isTransaction, queueError.isEmpty else { return false }
+        remaining = replyCount
+        return true
     }
 
     private func beginList() { body.append(contentsOf: look.isRESP2 ? Array("*\(remaining)\r\n".utf8) : [UInt8(ascii: "[")]) }

@@ -27,16 +27,27 @@ final class ReturnedCommands: RetryingClient {
         for shown in awaited.prefix(answeredCount) { client.inFlight.append(shown) }
         var lost = Array(zip(awaited.dropFirst(answeredCount), verdicts))
         if let shown = awaited.last, shown.batch?.isTransaction == true, let verdict = verdicts.last {
-            // On a dedicated link its replies are read one by one, so it can begin again only before the first.
-            let whole = work.transaction?.transaction
-            let isUntouched = answeredCount == 0 && verdicts.count == whole?.count && whole?.requests.count ?? 0 <= ReturnedRequest.largeBytes
-            lost = [(shown, RecoveryPolicy.verdict(onTransactionEndingIn: verdict, canBeginAgain: client.sending.isSharedTransaction || isUntouched))]
+            lost = [(shown, Self.verdict(on: work.transaction, endingIn: verdict, client.context.kinds))]
         }
         let returned = work.returned ?? ReturnedCommands(client)
         work.returned = returned
         returned.commands.putFirst(lost.map { ($0.0, database) })
         returned.queue.add(lost.map(\.1), countingAt: isRedirection ? nil : client.pool)
         client.pump()
+    }
+
+    private static func verdict(on transaction: GatewayBatch?, endingIn exec: ReturnedRequest, _ kinds: CommandKinds) -> ReturnedRequest {
+        guard let transaction else { return .unknown }
+        let (requests, count) = transaction.transaction
+        // With an EXEC or a DISCARD among its commands, the last EXEC does not tell what has run.
+        var endsEarly = false
+        KeptRequest.forEach(in: requests.span, countMax: count - 1) { request in
+            let kind = KeptRequest.kind(of: request, kinds)
+            endsEarly = endsEarly || kind == .exec || kind == .discard
+        }
+        let verdict = RecoveryPolicy.verdict(onTransactionEndingIn: endsEarly ? .unknown : exec, canBeginAgain: transaction.answer.beginAgain())
+        // The bound on tries depends on the size of all its requests.
+        return verdict.isToRun ? .resend(requests) : verdict
     }
 
     /// Returns false while some must wait.

@@ -69,11 +69,13 @@ public struct RecoveryPolicy: Sendable {
 
     /// Returns the verdict on a transaction that is answered as a whole: either all of it has run, or nothing.
     ///
-    /// - Parameter canBeginAgain: whether the transaction is still at hand, and no reply to it has been used.
+    /// - Parameter canBeginAgain: whether the transaction is still at hand, and its client has got no reply to it.
     public static func verdict(onTransactionEndingIn exec: ReturnedRequest, canBeginAgain: Bool) -> ReturnedRequest {
         switch exec {
         case .resend: canBeginAgain ? exec : .notExecuted
         case .notExecuted: exec
+        // A server that is no master has refused one of the commands.
+        case .reply(let reply) where reply.starts(with: "-EXECABORT".utf8): canBeginAgain ? .resend([]) : .notExecuted
         case .rerun, .reply, .unknown: .unknown
         }
     }
