@@ -194,7 +194,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func streamDrained(_ socket: StreamSocket) {
         noteActivity()
         unfinished?.replies?.clientDrained()
-        if owedBytes <= context.comfortableOutputBytes { dispatcher.clientDrained(owner, at: pool) }
+        resumeReplies()
         stream?.clientDrained()
         pump()
     }
@@ -509,9 +509,14 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func noteUnsent() {
         let owed = owedBytes
         guard socket != nil, !dispatcher.isDedicated || unfinished?.replies?.takesResults == true, !inFlight.isEmpty,
-            owed > context.comfortableOutputBytes
+            !dispatcher.readsReplies(for: owner, at: pool, unreadBytes: owed)
         else { return }
         dispatcher.clientIsSlow(owner, at: pool, isOverLimit: owed > context.outputLimitBytes)
+    }
+
+    func resumeReplies() {
+        guard dispatcher.readsReplies(for: owner, at: pool, unreadBytes: owedBytes) else { return }
+        dispatcher.clientDrained(owner, at: pool)
     }
 
     /// Sends frames or events, which the client cannot slow down by asking for less. One that does not read them is disconnected, at no cost to
@@ -598,7 +603,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
                 return refuseForMemory()
             }
         }
-        if inFlight.isEmpty { inFlight.returnMemory(to: &http.presentationReserve) }
+        if inFlight.isEmpty { inFlight.returnMemory(to: &http.presentationReserve) } else { resumeReplies() }
         if let webSocket { return webSocket.sweep(now: now) }
         if let stream { return stream.sweep(now: now) }
         let (commandTimeout, settings) = (pool.settings.redis.commandTimeoutMilliseconds, context.settings.http)

@@ -193,7 +193,7 @@ final class ReplyAssembly {
 
     private func goOn() {
         answerWaiting()
-        if client.owedBytes <= context.comfortableOutputBytes { client.dispatcher.clientDrained(client.owner, at: client.pool) }
+        client.resumeReplies()
     }
 
     /// Keeps a WebSocket frame while a long one is being sent. Returns how many bytes wait so; nil if it can be sent now.

@@ -173,9 +173,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Whether links go on reading the client's replies.
     var takesReplies: Bool {
         guard let socket, socket.unsentBytes > context.comfortableOutputBytes else { return true }
-        // A client whose input is not read may be stuck in a write. And replies that stay at a held master may be lost with their link.
-        let isUrgent = !socket.isReadingWanted || !pool.awaited.hasRoute
-        return isUrgent && socket.unsentBytes <= context.outputLimitBytes
+        return dispatcher.readsReplies(for: owner, at: pool, unreadBytes: socket.unsentBytes, mayBeWriting: !socket.isReadingWanted)
     }
 
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {

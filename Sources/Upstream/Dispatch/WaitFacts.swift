@@ -35,6 +35,17 @@ extension Dispatcher {
         return facts
     }
 
+    /// Returns whether links go on reading the replies of a client that has `unreadBytes` waiting.
+    ///
+    /// - Parameter mayBeWriting: whether the client may be stuck in a write, because its input is not read.
+    public func readsReplies(for owner: RequestLedger.Owner, at pool: UpstreamPool, unreadBytes: Int, mayBeWriting: Bool = false) -> Bool {
+        guard unreadBytes > pool.context.comfortableOutputBytes else { return true }
+        guard unreadBytes <= pool.context.outputLimitBytes else { return false }
+        // Replies that stay at a held master may be lost with their link.
+        let busy = link?.link.map { [$0] } ?? pool.context.routers[owner]?.links.busyLinks ?? []
+        return mayBeWriting || !pool.awaited.hasRoute || busy.contains { !$0.pool.hasRoute || !($0.pool.clusterPool ?? $0.pool).hasRoute }
+    }
+
     /// Carries out `ClientWait.Verdict.halfCloseLink` for a client that is not pinned.
     public func halfCloseBlockedLink(of owner: RequestLedger.Owner, at pool: UpstreamPool) {
         if let link, link.isDedicated, link.mayBeBlocked || link.session.nextKind == .slow {

@@ -768,6 +768,11 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         context.clients[owner]?.linkGaveUpWaiting(self)
     }
 
+    public func holdBegan() {
+        guard pausedSince != nil else { return }
+        endPause()
+    }
+
     private func endPause() {
         waitingSince = loop.nowMilliseconds
         if let pausedSince, let fullOwner, !session.ledger.isOnly(fullOwner) { patienceSpentMilliseconds += waitingSince - pausedSince }

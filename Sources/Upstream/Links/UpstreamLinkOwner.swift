@@ -13,6 +13,8 @@ public protocol UpstreamLinkOwner: AnyObject {
     func link(_ link: UpstreamLink, spliced count: Int)
     /// The link has sent so much that it accepts more.
     func linkDrained(_ link: UpstreamLink)
+    /// The link may be cut soon, so replies should not wait at the server for a slow client.
+    func holdBegan()
     /// The link sends nothing more. Replies may still come before it is closed.
     func linkIsEnding(_ link: UpstreamLink)
     /// The link is gone; nothing more will be called.
@@ -42,6 +44,7 @@ extension UpstreamLinkOwner {
     public func spliceTarget(of link: UpstreamLink) -> SpliceTarget? { nil }
     public func link(_ link: UpstreamLink, spliced count: Int) {}
     public func linkDrained(_ link: UpstreamLink) {}
+    public func holdBegan() {}
     public func linkIsEnding(_ link: UpstreamLink) {}
     public var goesFirst: Bool { false }
     public var asksAgainAfterLoss: Bool { false }

@@ -339,6 +339,7 @@ public final class UpstreamPool {
         outage.routeClosed(now: loop.nowMilliseconds)
         guard gate.held(reason, now: loop.nowMilliseconds) else { return }
         for link in Array(links.all.values) {
+            link.owner?.holdBegan()
             // The role reported to an unsettled link may be from before the stall.
             if link.isReady { link.holdWriting() } else { link.abandon("still connecting when a pause began") }
         }
