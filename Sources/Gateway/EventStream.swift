@@ -96,6 +96,21 @@ public struct EventStream: Equatable {
     /// Appends the end of the stream, after which the next response may follow.
     public func appendEnd(to output: inout [UInt8]) { shown.framing.appendEndOfParts(to: &output) }
 
+    /// Returns whether a browser's `EventSource` could have sent this request.
+    static func isOfBrowser(_ head: RequestHead, in bytes: Span<UInt8>) -> Bool { head.method == .get && StreamFollower.takesEvents(head, in: bytes) }
+
+    /// Appends the connection's last response, which has no events. A browser then asks again.
+    ///
+    /// Source: https://html.spec.whatwg.org/multipage/server-sent-events.html
+    public func appendRetry(because reason: String, _ rules: GatewayRules, to output: inout [UInt8]) {
+        var last = shown
+        last.framing.keepAlive = false
+        EventStream(last, isServerSent: true).appendHead(rules, to: &output)
+        // After a blank line, a browser may forget the id of its last event.
+        append(events: Array(": \(reason.prefix { !$0.isNewline })\nretry: 1000\n".utf8), to: &output)
+        appendEnd(to: &output)
+    }
+
     /// Appends the event's name, which is the first element of the array: `subscribe`, `message` or `pmessage`.
     private func appendEventName(of reply: Span<UInt8>, to event: inout [UInt8]) {
         var reader = ReplyReader()

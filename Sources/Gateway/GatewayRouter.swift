@@ -172,6 +172,7 @@ public struct GatewayRouter {
             command.kind = .following(follower)
             command.acceptsEvents = true
         }
+        if command.acceptsEvents { command.presentation.framing.isEventSource = EventStream.isOfBrowser(head, in: bytes) }
         if command.mayLast { command.sender = CommandSender(GatewayClient(head, in: bytes, peer: peer, rules, keepsLogin: true)) }
         if let value = head.ifNoneMatch { command.presentation.setOption(\.ifNoneMatch, Self.copy(value, of: bytes)) }
     }

@@ -21,6 +21,8 @@ public struct ResponseFraming: Equatable, Sendable {
     public private(set) var hasLogin = false
     /// The age of a reply from memory in seconds; nil for a reply from Redis.
     var age: UInt16?
+    /// Whether the client asks as a browser's `EventSource` does, which never asks again after a response that is no stream of events.
+    public internal(set) var isEventSource = false
     /// The origin of the requesting page, if it may read the response, as a number from ``OriginRules``; 0 for none.
     var originNumber: UInt16 = 0
 

@@ -244,6 +244,7 @@ struct UpstashDialect {
             command.kind = .following(follower)
             command.acceptsEvents = true
         }
+        defer { command.presentation.framing.isEventSource = command.acceptsEvents && EventStream.isOfBrowser(head, in: bytes) }
         return run(&command)
     }
 

@@ -11,6 +11,10 @@ import Upstream
 struct Responder {
     /// Smaller responses are sent together at the end of the turn.
     private static let copiedBytesMax = 16 << 10
+    /// Errors that end without the client's doing.
+    private static let passingErrors: [StaticString] = [
+        "-NOMASTER ", "-UNKNOWN ", "-BUSY ", "-LOADING ", "-MASTERDOWN ", "-CLUSTERDOWN ", "-TRYAGAIN ",
+    ]
     private static let tokenField = Array("Upstash-Sync-Token: ".utf8)
 
     let client: HTTPConnection
@@ -63,6 +67,9 @@ struct Responder {
             return goOn(keepAlive: true)
         }
         if let batch = shown.batch { return goOn(with: batch, isComplete: batch.add(reply)) }
+        if shown.framing.isEventSource, Self.passingErrors.contains(where: { reply.begins(with: $0) }) {
+            return askToRetry(shown, because: String(decoding: [UInt8](reply).dropFirst(), as: UTF8.self))
+        }
         // Its reply is for the command after it.
         if shown.isPreface { return goOn(keepAlive: true) }
         send(format: shown.format, tokenFor: shown) { GatewayResponse.append(shown, reply: reply, rules, to: &$0) }
@@ -100,6 +107,7 @@ struct Responder {
     func respond(_ answer: GatewayAnswer, _ shown: ReplyPresentation) {
         // The command after it gets the same answer.
         if shown.isPreface { return }
+        if shown.framing.isEventSource, answer.status == 503 { return askToRetry(shown, because: answer.message.description) }
         guard let batch = shown.batch, !batch.isTransaction else { return respond(answer, shown.framing) }
         noteRefusal(answer)
         goOn(with: batch, isComplete: batch.add(answer))
@@ -119,6 +127,14 @@ struct Responder {
         guard !framing.keepAlive else { return }
         client.socket?.lingerWhileInputArrives()
         client.closeAfterResponse(reason ?? closeReason(after: answer), .lingering)
+    }
+
+    private func askToRetry(_ shown: ReplyPresentation, because reason: String) {
+        send(format: nil) {
+            EventStream(shown, isServerSent: true).appendRetry(because: reason, client.rules, to: &$0)
+            return 200
+        }
+        client.closeAfterResponse(.noMaster, .finishing)
     }
 
     private func closeReason(after answer: GatewayAnswer) -> CloseReason {
