@@ -11,7 +11,7 @@ import Upstream
 struct CommandRunner {
     /// What it keeps for each client.
     struct State {
-        private enum Flag: UInt8 { case isServed, isSharedTransaction, mayBlock }
+        private enum Flag: UInt8 { case isServed, isSharedTransaction }
         private var flags = Flags<Flag>()
 
         /// Whether Redis is known to serve the client without a password. Matters if the proxy has none of its own.
@@ -21,15 +21,9 @@ struct CommandRunner {
         }
 
         /// Whether what is in flight, if anything, is a transaction on a shared link. Its replies arrive as one.
-        fileprivate(set) var isSharedTransaction: Bool {
+        var isSharedTransaction: Bool {
             get { flags[.isSharedTransaction] }
             set { flags[.isSharedTransaction] = newValue }
-        }
-
-        /// Whether the command on the dedicated link may block.
-        fileprivate(set) var mayBlock: Bool {
-            get { flags[.mayBlock] }
-            set { flags[.mayBlock] = newValue }
         }
     }
 
@@ -48,7 +42,7 @@ struct CommandRunner {
     }
 
     /// Runs `work` for a client that has waited too long, and logs `requests` if they are refused for lack of a master.
-    @inline(never) private func logging(_ requests: [UInt8], _ work: () -> Bool) -> Bool {
+    @inline(never) func logging(_ requests: [UInt8], _ work: () -> Bool) -> Bool {
         let (pool, before) = (pool, pool.counters.refusedNoMaster)
         defer { if pool.counters.refusedNoMaster > before { context.traffic.failed(requests.span, .noMaster, of: client.owner) } }
         return work()
@@ -76,7 +70,7 @@ struct CommandRunner {
         return true
     }
 
-    @inline(__always) private func seen(as identity: Int, database: Int) -> Dispatcher.Client {
+    @inline(__always) func seen(as identity: Int, database: Int) -> Dispatcher.Client {
         Dispatcher.Client(
             client.owner, identity: identity, database: database, inFlight: client.inFlight.count, isProven: client.hasRepliesOfUsualSize)
     }
@@ -147,13 +141,13 @@ struct CommandRunner {
             let use = DedicatedUse(
                 isRerun: command.isRerun, blocks: kind.blocks(request), translation: translation,
                 isNew: client.unfinished?.returned?.wasCutShort == true)
-            answer = dedicatedLink(use, mayBlock: !isShared && translation == nil, seen)
+            answer = client.dispatcher.dedicatedLink(use, at: pool, for: seen)
         }
         guard send(command, kind, by: answer, seen, translation) else { return false }
         guard client.inFlight.count > before else { return true }
         if let script { pool.shortScripts.called(script, by: client.owner, after: before, now: context.loop.turnStamp) }
         guard client.dispatcher.isDedicated else { return true }
-        client.begunWork.blocked = client.sending.mayBlock && command.mayLast ? copy command : nil
+        client.begunWork.blocked = kind.blocks(request) || kind == .slow || kind == .unknown ? copy command : nil
         // The command may block.
         client.http.meter.stopTiming(client.owner)
         client.http2?.holdsUpNobody()
@@ -162,7 +156,6 @@ struct CommandRunner {
 
     /// Sends a scan behind the client's other commands.
     private func scan(_ command: borrowing GatewayCommand, _ seen: Dispatcher.Client) -> Bool {
-        if client.inFlight.isEmpty { client.sending.mayBlock = false }
         let answer = client.dispatcher.linkForScan(at: pool, for: seen)
         guard case .ready(let link) = answer, !link.isDedicated else { return send(command, .scan, by: answer, seen, .cursor) }
         let isSent = link.submitTranslated(command.arguments, by: .cursor, written: command.arguments, for: client.owner)
@@ -171,12 +164,6 @@ struct CommandRunner {
         pool.tally.count(.scan)
         if !isSent { ScanCursor.staleReply.withUnsafeBytes { client.receivedRouted($0, completing: 1) } }
         return true
-    }
-
-    private func dedicatedLink(_ use: DedicatedUse, mayBlock: Bool, _ seen: Dispatcher.Client) -> Dispatcher.Answer {
-        guard client.inFlight.isEmpty else { return .awaitsReplies }
-        client.sending.mayBlock = mayBlock
-        return client.dispatcher.dedicatedLink(use, at: pool, for: seen)
     }
 
     @inline(never) private func sendAlone(_ command: borrowing GatewayCommand, _ kind: CommandKind, on link: SharedLink) {
@@ -199,7 +186,7 @@ struct CommandRunner {
         }
     }
 
-    private func submit(_ requests: [UInt8], count: Int, _ link: SharedLink) {
+    func submit(_ requests: [UInt8], count: Int, _ link: SharedLink) {
         if requests.count > LargeRequest.bytesMin { return link.submitLarge(requests, count: count, for: client.owner) }
         requests.withUnsafeBytes { link.submit($0, count: count, for: client.owner) }
     }
@@ -244,83 +231,6 @@ struct CommandRunner {
         return true
     }
 
-    // MARK: Batches
-
-    func run(_ batch: GatewayBatch) -> Bool {
-        if batch.answer.isTransaction { return logging(batch.transaction.requests) { runTransaction(batch) } }
-        while client.socket != nil, let part = batch.next {
-            // A long answer is being rendered on another thread.
-            guard client.unfinished?.replies?.answeredCount ?? 0 == 0 else { return false }
-            let refused: (answer: GatewayAnswer, shown: ReplyPresentation)
-            switch (part, batch.answer.refusal) {
-            case (.command(let command), nil):
-                guard client.inFlight.count < client.batchWindow, client.hasRoomForReplies, run(command) else {
-                    return false
-                }
-                batch.advance()
-                continue
-            case (.command(let command), let answer?): refused = (answer, command.presentation)
-            case (.refused(let answer, let shown), _): refused = (answer, shown)
-            }
-            guard client.inFlight.isEmpty else { return false }
-            batch.advance()
-            client.responder.respond(refused.answer, refused.shown)
-        }
-        return true
-    }
-
-    /// Sends a transaction, with nothing else of the client in flight.
-    private func runTransaction(_ batch: GatewayBatch) -> Bool {
-        guard client.inFlight.isEmpty else { return false }
-        var (shown, identity) = (batch.answer.presentation, 0)
-        if let isDone = waitOrRefusal(for: shown, &identity) { return isDone }
-        let (seen, (requests, count)) = (seen(as: identity, database: batch.database), batch.transaction)
-        let (kinds, run) = (context.kinds, context.run)
-        let whole = WholeTransaction(requests.span, kinds, countMax: client.pipelineMax, run: run)
-        if whole?.commandCount != count { run.read(requests.span, kinds) }
-        var start: Int = 0
-        for request in run.requests {
-            let bytes: Span<UInt8> = requests.span.extracting(start..<start + request.frame.byteCount)
-            if request.kind == .changesRole, let isDone = waitOrRefusal(ofRoleChange: bytes, shown) { return isDone }
-            start += bytes.count
-        }
-        var answer = Dispatcher.Answer.needsDedicatedLink
-        if !pool.serverIsPaused, pool.transactions.includes(identity), let whole, whole.commandCount == count {
-            answer = client.dispatcher.link(for: requests.span, .transaction(count), reads: whole.readCount, at: pool, for: seen)
-        }
-        switch answer {
-        // Its replies come one by one, so that nothing may be sent after it.
-        case .needsDedicatedLink, .routed: answer = dedicatedLink(DedicatedUse(), mayBlock: true, seen)
-        default: break
-        }
-        shown.belong(to: batch.answer)
-        switch answer {
-        case .routed(let router): router.submit(requests.span, run)
-        case .ready(let link), .full(let link):
-            requests.withUnsafeBytes { context.writes.sent($0, of: client.owner, to: link.pool) }
-            client.begunWork.transaction = batch
-            if link.isDedicated {
-                sendAlone(transaction: requests, run.requests.map(\.kind), on: link)
-            } else {
-                client.sending.isSharedTransaction = true
-                requests.withUnsafeBytes { link.submit($0, count: count, isTransaction: true, for: client.owner) }
-            }
-        default: return withoutLink(answer, identity, batch.answer.presentation)
-        }
-        stopWaiting()
-        context.counters.countHTTPCommands(count)
-        for _ in 0..<(client.sending.isSharedTransaction ? 1 : count) { client.inFlight.append(shown) }
-        return true
-    }
-
-    private func sendAlone(transaction requests: [UInt8], _ kinds: [CommandKind], on link: SharedLink) {
-        // If a step ends the transaction or watches keys, the other steps would be outside it.
-        if !kinds.dropFirst().dropLast().allSatisfy({ $0.leavesLinkClean && $0.commandClass != .transaction }) { link.spend() }
-        if kinds.contains(where: \.mayForgeReplies) { link.noteScripts(inTransaction: true) }
-        let replacesWait = kinds.contains(.waitsForReplicas) && !link.mayQueueWait(of: client.owner)
-        submit(replacesWait ? ReplicaWait.replaced(in: requests.span, context.kinds) : requests, count: kinds.count, link)
-    }
-
     // MARK: Admission
 
     private func identity(of shown: borrowing ReplyPresentation) -> Int {
@@ -329,7 +239,7 @@ struct CommandRunner {
     }
 
     /// Finds out as whom a command runs, and whether Redis serves that user. Returns nil if the command may be sent.
-    @inline(never) private func waitOrRefusal(for shown: borrowing ReplyPresentation, _ identity: inout Int) -> Bool? {
+    @inline(never) func waitOrRefusal(for shown: borrowing ReplyPresentation, _ identity: inout Int) -> Bool? {
         let isAlone = client.inFlight.isEmpty
         guard isAlone || !client.sending.isSharedTransaction else { return false }
         client.sending.isSharedTransaction = false
@@ -346,7 +256,7 @@ struct CommandRunner {
     }
 
     /// Does the same for a REPLICAOF, which must not make the master follow itself.
-    private func waitOrRefusal(ofRoleChange request: Span<UInt8>, _ shown: borrowing ReplyPresentation) -> Bool? {
+    func waitOrRefusal(ofRoleChange request: Span<UInt8>, _ shown: borrowing ReplyPresentation) -> Bool? {
         guard let target = RoleChange.target(of: RequestArguments.all(of: request)) else { return nil }
         guard client.inFlight.isEmpty, let isMaster = context.replicationTargets.leadsToMaster(target, of: pool) else { return false }
         guard isMaster else { return nil }
@@ -369,7 +279,7 @@ struct CommandRunner {
     // MARK: Without a link
 
     /// Lets the command wait, or refuses it.
-    private func withoutLink(_ answer: Dispatcher.Answer, _ identity: Int, _ shown: borrowing ReplyPresentation) -> Bool {
+    func withoutLink(_ answer: Dispatcher.Answer, _ identity: Int, _ shown: borrowing ReplyPresentation) -> Bool {
         let text: String
         switch answer {
         case .ready, .routed, .full, .awaitsReplies, .needsDedicatedLink: return false

@@ -26,6 +26,8 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         /// The client has a socket, but its version of HTTP is not known yet.
         case mayBeHTTP2
         case isCarried, hasEnded, hasLeft, isDraining, isPumping
+        /// The socket has failed, and the connection stays only until the rest of a pipeline has run.
+        case isOrphan
     }
 
     let http: HTTPLoopState
@@ -82,6 +84,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var webSocket: WebSocketSession? { unfinished?.webSocket }
     var sender: CommandRunner { CommandRunner(client: self) }
     var responder: Responder { Responder(client: self) }
+    private var waiting: HTTPWaitReview { HTTPWaitReview(client: self) }
+    var silentMilliseconds: Int { lastActivity.milliseconds(until: context.loop.nowMilliseconds) }
+    var isInBody: Bool { intake.isInBody }
 
     /// The unfinished work, created if there is none.
     var begunWork: UnfinishedWork {
@@ -91,12 +96,12 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     /// Whether a command is in flight that may block.
-    var isBlocked: Bool { dispatcher.isDedicated && sending.mayBlock && !inFlight.isEmpty }
+    var isBlocked: Bool { unfinished?.blocked != nil && dispatcher.isDedicated && !inFlight.isEmpty }
     private var awaitsLink: Bool { dispatcher.wait == .link }
-    private var isBacklogEmpty: Bool { unfinished?.hasBacklog != true }
-    private var isAllAnswered: Bool { inFlight.isEmpty && isBacklogEmpty }
+    var hasBacklog: Bool { unfinished?.hasBacklog ?? false }
+    var isAllAnswered: Bool { inFlight.isEmpty && !hasBacklog }
     /// Whether another request may be read.
-    @inline(always) var hasRoom: Bool { isBacklogEmpty && inFlight.count < pipelineMax && hasRoomForReplies }
+    @inline(always) var hasRoom: Bool { !hasBacklog && inFlight.count < pipelineMax && hasRoomForReplies }
     /// Whether the client has read enough to be sent more.
     var hasRoomForReplies: Bool { bufferedBytes <= context.comfortableOutputBytes }
 
@@ -201,7 +206,14 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
         if case .connectFailed(let error) = reason { context.handshakeFailed(.http, error) }
+        flags[.isOrphan] = hasEnded && !flags[.hasLeft] && !flags[.isCarried] && waiting.hasUnfinishedWrites
+        // The socket has dropped its output by then.
+        guard !flags[.isOrphan] else { return context.loop.atTurnEnd { [self] in streamDrained(socket) } }
         close(CloseReason(reason))
+        leaveLoop()
+    }
+
+    private func leaveLoop() {
         connection = nil
         context.remove(self, owner)
     }
@@ -243,7 +255,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     /// Calls ``pump()`` after a reply, but only if there is something to do, which is rare.
     func pumpAfterReply() {
-        if !isBacklogEmpty || inputCount > 0 || hasEnded || flags[.isDraining] || socket?.isReadingWanted != true { pump() }
+        if unfinished?.hasWaitingRequests ?? false || inputCount > 0 || hasEnded || flags[.isDraining] || socket?.isReadingWanted != true { pump() }
     }
 
     /// Starts what can start, reads more while there is room, and closes once everything is done.
@@ -252,17 +264,23 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         flags[.isPumping] = true
         defer { flags[.isPumping] = false }
         let before = context.unaccountedHTTPCommands
-        startRequests()
-        if awaitsLink { refuseWhileMasterIsGivenUp() }
+        if !mayHaveLeftUnseen() { startRequests() }
+        if awaitsLink, pool.isGivenUp { refuseRequests() }
         context.accountHTTPCommands(since: before, to: owner)
         if hasEnded {
-            reviewWait()
+            waiting.review()
         }
         guard socket != nil, !flags[.isDraining] || !endsForShutdown() else { return }
-        // While something is waiting, some more input is read, so that the client's end is noticed.
-        let readsOn =
-            (stream != nil || isBlocked || awaitsLink ? inputCount <= pool.settings.redis.linkBufferBytes : hasRoom) && unfinished?.memorySince == nil
+        let readsOn = inputCount == 0 && unfinished == nil || takesMoreInput
         if !readsOn { socket?.pauseReading() } else if flags[.isCarried] || socket?.isReadingWanted == false { socket?.resumeReading() }
+    }
+
+    /// While something is waiting, some more input is read, so that the client's end is noticed.
+    private var takesMoreInput: Bool {
+        guard unfinished?.memorySince == nil else { return false }
+        let check = unfinished?.departureCheck
+        guard stream != nil || webSocket != nil || isBlocked || awaitsLink || check != nil else { return inputCount == 0 || hasRoom }
+        return inputCount <= max(pool.settings.redis.linkBufferBytes, context.memory.isShort ? 0 : check?.inputBytesMax ?? 0)
     }
 
     /// Ends a draining connection that awaits nothing. Returns whether it has.
@@ -285,6 +303,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             let rules = rules
             while service == served, socket != nil, unfinished == nil ? inputCount > 0 || intake.isMidRequest : beginBacklog(), readRequest(rules) {}
         } while service != served
+        unfinished?.webSocket?.readAhead()
     }
 
     /// Starts the steps that are planned. Returns false if nothing more may be read now.
@@ -300,7 +319,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     /// Reads the next step of a request. Returns false if nothing more can be read now.
     private func readRequest(_ rules: GatewayRules) -> Bool {
-        if let webSocket { return webSocket.readFrame() }
+        if let webSocket { return webSocket.takeMessage() }
         let count = inputCount
         guard count > 0 || intake.isMidRequest && intake.hasStep, hasRoom, !isPostponed(count) else { return false }
         guard intake.isMidRequest ? mayTakeIn(intake.bodyBytes, isUnfinished: intake.isInBody) : mayTakeIn(0, isUnfinished: false) else {
@@ -382,9 +401,8 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     private func begin(_ step: UnfinishedWork.Step) -> Bool {
         switch step {
         case .run(let command): return sender.run(command)
-        case .batch(let batch): return sender.run(batch)
+        case .batch(let batch): return BatchRunner(client: self).run(batch)
         case .settle(let post): return sender.settle(post)
-        case .endWebSocket(let payload): return webSocket?.answerClose(payload) ?? true
         case _ where !inFlight.isEmpty: return false
         case .subscription(let subscription, let command): return webSocket?.change(subscription, command) ?? true
         case .respond(let answer, let framing): responder.respond(answer, framing)
@@ -535,91 +553,44 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     // MARK: Waiting, and time
 
     func masterMayBeReachable() { pump() }
-    func masterWasLost() { reviewWait() }
+    func masterWasLost() { waiting.review() }
 
-    private func wait(silentMilliseconds: Int) -> ClientWait {
-        guard stream == nil else { return .listening }
-        // Requests that were sent before the client closed its side wait for room like all others.
-        let hasBacklog = !isBacklogEmpty || hasEnded && inputCount > 0 && !hasRoom
-        var facts = dispatcher.facts(of: owner, at: pool, inFlight: inFlight.count, hasBacklog: hasBacklog, silentMilliseconds: silentMilliseconds)
-        facts.isBlocked = isBlocked
-        facts.hasUnanswered = hasBacklog || !inFlight.isEmpty
-        facts.isListening = webSocket != nil
-        return ClientWait(facts)
+    @inline(__always) func mayHaveLeftUnseen() -> Bool {
+        guard let unfinished, unfinished.departureCheck != nil else { return false }
+        return waiting.checksDeparture(unfinished)
     }
 
-    /// Carries out what the client's wait means now.
-    private func reviewWait() {
-        guard let socket else { return }
-        let silence = lastActivity.milliseconds(until: context.loop.nowMilliseconds)
-        let idleLimit = context.settings.http.idleTimeoutMilliseconds
-        // A stream never reads its input, so an end behind that input counts at once.
-        let isInputOver = hasEnded || stream != nil && socket.hasPeerLeftUnread
-        var peer = ClientWait.Peer(socket, hasEnded: isInputOver, silentMilliseconds: silence, router: context.routers[owner])
-        peer.isIdleTimeOver = idleLimit > 0 && silence > idleLimit
-        switch ClientWait.verdict(on: peer, wait(silentMilliseconds: silence)) {
-        case .goOn: break
-        case .halfCloseLink: dispatcher.halfCloseBlockedLink(of: owner, at: pool)
-        case .close(.idleTimeout) where intake.isInBody: responder.respond(.requestTimeout, intake.awaitedFraming(rules).closing, .idleTimeout)
-        case .close(let reason): close(reason)
-        }
-    }
-
-    /// Refuses everything that is waiting if the hold time is over.
     func giveUpWaiting(now: Int) {
-        if hasEnded {
-            reviewWait()
-        }
-        guard dispatcher.isOverdue(at: pool, now: now), !flags[.isPumping] else { return }
-        flags[.isPumping] = true
-        refuseBacklog()
+        waiting.review()
+        guard dispatcher.isOverdue(at: pool, now: now), !exchange(&flags[.isPumping], with: true) else { return }
+        refuseRequests()
         flags[.isPumping] = false
         pump()
     }
 
-    @inline(never) private func refuseWhileMasterIsGivenUp() {
-        var refusedBefore = -1
-        while awaitsLink, pool.isGivenUp, pool.counters.refusedNoMaster > refusedBefore {
-            refusedBefore = pool.counters.refusedNoMaster
-            refuseBacklog()
-            startRequests()
-        }
-    }
-
-    private func refuseBacklog() {
+    /// Refuses all requests that have arrived and find no link.
+    @inline(never) private func refuseRequests() {
         sender.stopWaiting()
         begunWork.isOverdue = true
-        _ = beginBacklog()
+        startRequests()
         begunWork.isOverdue = false
     }
 
-    /// Ends heads, bodies and connections that take too long.
     func sweep(now: Int) {
-        guard socket != nil else { return }
-        defer { reviewWait() }
-        if let since = unfinished?.memorySince {
-            pump()
-            if self.socket != nil, unfinished?.memorySince != nil, now - since > context.memory.waitMilliseconds, isAllAnswered {
-                return refuseForMemory()
-            }
-        }
-        if inFlight.isEmpty { inFlight.returnMemory(to: &http.presentationReserve) } else { resumeReplies() }
-        if let webSocket { return webSocket.sweep(now: now) }
-        if let stream { return stream.sweep(now: now) }
-        let (commandTimeout, settings) = (pool.settings.redis.commandTimeoutMilliseconds, context.settings.http)
-        if dispatcher.isDedicated, !sending.mayBlock, commandTimeout > 0 { dispatcher.link?.giveUpIfOverdue(now: now, limit: commandTimeout) }
+        guard let socket else { return }
+        waiting.sweep(socket, now: now)
+        if inFlight.isEmpty { inFlight.returnMemory(to: &http.presentationReserve) }
         if unfinished?.isEmpty == true, !dispatcher.isDedicated, inFlight.isEmpty || !sending.isSharedTransaction { unfinished = nil }
-        // Responses are sent in order, so the timeout is reported once all earlier requests are answered.
-        guard isAllAnswered else { return }
-        if let headStartedAt = unfinished?.headStartedAt, now - headStartedAt > settings.headerTimeoutMilliseconds {
-            responder.respond(.requestTimeout, ResponseFraming(), .headerTimeout)
-        }
     }
 
-    private func refuseForMemory() {
+    func refuseForMemory() {
         context.counters.memoryRefusals += 1
         if let webSocket { return webSocket.close(1013, "The proxy is short of memory.", .memoryLimit) }
-        responder.respond(.outOfMemory, intake.awaitedFraming(rules).closing, .memoryLimit)
+        refuseBegunRequest(.outOfMemory, .memoryLimit)
+    }
+
+    func refuseBegunRequest(_ answer: GatewayAnswer, _ reason: CloseReason) {
+        responder.respond(answer, intake.awaitedFraming(rules).closing, reason)
     }
 
     // MARK: Facts for the loop
@@ -630,7 +601,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var heldBytes: Int { owedBytes + intake.bodyBytes + (unfinished?.heldBytes ?? 0) }
     var inFlightAtHeldPools: [(pool: Int, count: Int)] { dispatcher.inFlightAtHeldServers(inFlight.count, of: pool) }
     /// A router counts for itself.
-    var inFlightWhileHeld: Int { dispatcher.link == nil || isBlocked && unfinished?.blocked != nil ? 0 : inFlight.count }
+    var inFlightWhileHeld: Int { dispatcher.link == nil || isBlocked ? 0 : inFlight.count }
     func gatewayRulesChanged() { LastingRights(client: self).check() }
 
     var origin: ClientOrigin? { socket.map { ClientOrigin(front: "HTTP", peer: $0.peer) } }
@@ -647,7 +618,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// The one way to end the connection.
     func close(_ reason: CloseReason, _ manner: ClientClosing.Manner? = nil) {
         guard let socket else { return }
-        ClientClosing(reason, manner).close(self, socket, release: releaseAll)
+        let hasAsked = webSocket?.answerClose(on: socket) ?? false
+        ClientClosing(hasAsked && reason == .clientClosed ? .requested : reason, manner).close(self, socket, release: releaseAll)
+        if flags[.isOrphan] { context.loop.atTurnEnd { [self] in leaveLoop() } }
     }
 
     /// Closes after the last response, which is complete.

@@ -59,7 +59,7 @@ final class ReturnedCommands: RetryingClient {
         guard let (shown, database) = commands.first, let work = client.unfinished, client.socket != nil else { return 0 }
         let transaction = shown.batch?.isTransaction == true ? work.transaction : nil
         guard
-            transaction.map(client.sender.run)
+            transaction.map(BatchRunner(client: client).run)
                 ?? client.sender.run(GatewayCommand(again: requests, database: database, shown, isRerun: isRerun, sender: work.blocked?.sender))
         else { return 0 }
         commands.dropFirst()

@@ -1,4 +1,5 @@
 import Bytes
+import Forwarding
 import Gateway
 
 /// State of an HTTP client that lasts longer than one call: a partial request or reply, a continuing
@@ -22,8 +23,6 @@ final class UnfinishedWork {
         case subscription(SubscriptionCommand, GatewayCommand)
         /// WebSocket in Webdis mode: refuse a command, because only subscriptions are allowed now.
         case refuseAfterSubscription
-        /// WebSocket: answer the client's close frame with the same payload, once all commands before it are answered.
-        case endWebSocket([UInt8])
     }
 
     /// Commands that have returned from a link. They come before the backlog.
@@ -32,6 +31,8 @@ final class UnfinishedWork {
     var backlog = FirstInFirstOut<Step>()
     /// Whether they have waited so long for a link that they are refused during the current call.
     var isOverdue = false
+    /// Nil unless reading was paused while the client was held.
+    var departureCheck: DepartureCheck?
     /// Unprocessed input.
     var input = ByteBuffer()
     var replies: ReplyAssembly?
@@ -54,12 +55,13 @@ final class UnfinishedWork {
 
     /// Whether a request waits to be begun.
     var hasBacklog: Bool { !backlog.isEmpty || plannedBytes != nil || returned?.isEmpty == false }
+    var hasWaitingRequests: Bool { hasBacklog || webSocket?.hasWaitingMessages ?? false }
     var heldBytes: Int { (replies?.heldBytes ?? 0) + input.capacity + (plannedBytes ?? 0) + (webSocket?.messageBytes ?? 0) }
 
     /// Whether nothing is left.
     var isEmpty: Bool {
         input.isEmpty && headStartedAt == nil && !hasBacklog && replies?.isEmpty != false && memorySince == nil && !isPostponed && stream == nil
-            && webSocket == nil
+            && webSocket == nil && departureCheck == nil
     }
 
     /// Drops everything that refers to the client.

@@ -88,11 +88,8 @@ struct WaitReview {
     /// Goes on with the client's ``DepartureCheck``. Returns whether its requests must wait for that. Without a master nothing can run anyway.
     func checksDeparture(_ state: SlowPathState) -> Bool {
         guard let socket = client.socket, !client.hasEnded else { return true }
-        guard var check = state.departureCheck, !wait.lacksMaster, !client.isRefusing else { return false }
-        // If memory or unread replies keep reading paused, nothing more can be learned.
-        let hasPassed = check.hasPassed(
-            inputBytes: state.input.count, hasUnread: socket.isReadingWanted && socket.hasUnreadInput, now: context.loop.nowMilliseconds)
-        state.departureCheck = hasPassed ? nil : check
+        guard let check = state.departureCheck, !wait.lacksMaster, !client.isRefusing else { return false }
+        state.departureCheck = check.continued(inputBytes: state.input.count, socket, now: context.loop.nowMilliseconds)
         client.balanceReading()
         return state.departureCheck != nil
     }

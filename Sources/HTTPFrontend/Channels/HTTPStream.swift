@@ -33,7 +33,8 @@ final class HTTPStream: ChannelListener {
     private var eventID: [UInt8]?
     /// Requests the next entries once the client has read the last ones; nil if nothing is to be requested.
     private var requestNext: (() -> Void)?
-    private var lastSentAt = 0
+    /// Until the response begins, when it was requested.
+    private var lastSentAt: Int
     /// How many topics were confirmed to the client, repetitions included, and which ones.
     private var confirmedCount = 0
     private var confirmed: Set<ChannelTopic> = []
@@ -44,6 +45,7 @@ final class HTTPStream: ChannelListener {
 
     private init(_ command: GatewayCommand, _ connection: HTTPConnection) {
         (self.command, self.connection) = (command, connection)
+        lastSentAt = connection.context.loop.nowMilliseconds
         events = EventStream(command.presentation, isServerSent: command.acceptsEvents)
     }
 
@@ -234,8 +236,9 @@ final class HTTPStream: ChannelListener {
         connection.sendUnrequested(bytes)
     }
 
-    /// Sends a sign of life if it has been silent.
+    /// Sends a sign of life if it has been silent, or gives up on a master that does not answer.
     func sweep(now: Int) {
+        if !hasBegun, connection.pool.isAnswerOverdue(askedAt: lastSentAt) { return subscriptionsLost() }
         let interval = context.settings.http.gateway.heartbeatMilliseconds
         guard hasBegun, interval > 0, now - lastSentAt >= interval else { return }
         var output: [UInt8] = []

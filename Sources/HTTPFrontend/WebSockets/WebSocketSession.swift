@@ -6,7 +6,12 @@ import Upstream
 import WebSocket
 
 /// A connection that has become a WebSocket: a message contains one or more commands, and each reply is a frame.
+///
+/// Frames are read on while commands wait, so that a ping gets its pong, and a close frame counts as the end of the client's input.
 final class WebSocketSession {
+    /// The memory of a waiting message besides its content, in bytes.
+    private static let messageOverheadBytes = 64
+
     /// Keeps the session until it calls ``end()``.
     private let connection: HTTPConnection
     private let dialect: WebSocketStart.Dialect
@@ -15,6 +20,11 @@ final class WebSocketSession {
     private var frames: WebSocketFrameReader { didSet { heldMessage.change(to: frames.messageBytes) } }
     /// An incomplete message counts like an incomplete request.
     private var heldMessage = HeldBytes(isUnfinished: true)
+    /// The messages that have arrived behind a waiting command, and perhaps a violation after them.
+    private var waiting = FirstInFirstOut<WebSocketFrameReader.Event>()
+    private var waitingBytes = HeldBytes()
+    /// The payload of the client's close frame, until that is answered.
+    private var farewell: [UInt8]?
     private(set) var subscriptions: WebSocketSubscriptions?
     /// When something was last sent or received.
     private var lastActivity: Int
@@ -31,8 +41,9 @@ final class WebSocketSession {
     }
 
     var isRaw: Bool { dialect == .raw }
-    /// Bytes of an incomplete message.
-    var messageBytes: Int { frames.messageBytes }
+    /// Bytes of the incomplete message, and of those that wait.
+    var messageBytes: Int { frames.messageBytes + waitingBytes.count }
+    var hasWaitingMessages: Bool { !waiting.isEmpty }
     /// Whether later commands wait for a subscription, or for its end.
     var isChangingSubscriptions: Bool { subscriptions?.isChanging == true }
 
@@ -40,24 +51,62 @@ final class WebSocketSession {
 
     // MARK: Input
 
-    /// Reads the next event from the client's frames. Returns false if nothing more can be read now.
-    func readFrame() -> Bool {
-        guard !isChangingSubscriptions, connection.hasRoom, connection.inputCount > 0, connection.mayTakeIn(messageBytes, isUnfinished: true) else {
-            return false
-        }
-        noteActivity()
-        switch connection.readInput({
-            let next = frames.next($0)
-            return (next.event, next.used)
-        }) {
-        case nil: return false
+    /// Plans the commands of the next message. Returns false if there is none, or no room for it.
+    func takeMessage() -> Bool {
+        guard !isChangingSubscriptions, connection.hasRoom else { return false }
+        switch waiting.isEmpty ? readMessage() : takeWaiting() {
         case .message(_, let bytes)?: take(bytes)
-        case .ping(let payload)?: send { WebSocketFrameWriter.append(.pong, payload.span, to: &$0) }
-        case .pong?: break
-        case .close(_, let payload)?: add(.endWebSocket(payload))
         case .violation(let code, let reason)?: close(code, reason, code == WebSocketCloseCode.messageTooBig ? .messageSize : .protocolError)
+        default: return false
         }
         return true
+    }
+
+    /// Reads on behind a waiting command, up to `redis.link_buffer`.
+    func readAhead() {
+        while waitingBytes.count <= context.comfortableOutputBytes, let event = readMessage() {
+            waiting.append(event)
+            waitingBytes.change(to: waitingBytes.count + Self.size(of: event))
+        }
+    }
+
+    private func takeWaiting() -> WebSocketFrameReader.Event {
+        let event = waiting[0]
+        // The queue would keep the message's memory for a while.
+        waiting[0] = .pong
+        waiting.dropFirst()
+        if waiting.isEmpty {
+            waiting.releaseMemory()
+        }
+        waitingBytes.change(to: waitingBytes.count - Self.size(of: event))
+        return event
+    }
+
+    private static func size(of event: WebSocketFrameReader.Event) -> Int {
+        guard case .message(_, let bytes) = event else { return messageOverheadBytes }
+        return messageOverheadBytes + bytes.count
+    }
+
+    /// Returns the next message or violation, and acts on the control frames before it.
+    private func readMessage() -> WebSocketFrameReader.Event? {
+        while let socket = connection.socket, connection.inputCount > 0, connection.hasRoomForReplies,
+            connection.mayTakeIn(frames.messageBytes, isUnfinished: true)
+        {
+            noteActivity()
+            let event = connection.readInput { input in
+                let next = frames.next(input)
+                return (next.event, next.used)
+            }
+            switch event {
+            case .ping(let payload)?: send { WebSocketFrameWriter.append(.pong, payload.span, to: &$0) }
+            case .pong?: break
+            case .close(_, let payload)?:
+                farewell = payload
+                connection.streamReachedEnd(socket)
+            case .message?, .violation?, nil: return event
+            }
+        }
+        return nil
     }
 
     private func add(_ step: UnfinishedWork.Step) { connection.begunWork.backlog.append(step) }
@@ -114,24 +163,29 @@ final class WebSocketSession {
 
     /// Sends a ping if it has been silent. This also detects clients that have left.
     func sweep(now: Int) {
+        subscriptions?.giveUpIfOverdue()
         let interval = context.settings.http.gateway.heartbeatMilliseconds
-        guard interval > 0, now - lastActivity >= interval else { return }
+        // After the client's end, pings would only keep its wait from running out.
+        guard interval > 0, now - lastActivity >= interval, !connection.hasEnded else { return }
         send { WebSocketFrameWriter.append(.ping, Span(), to: &$0) }
     }
 
     // MARK: The end
 
-    /// Answers the client's close frame (RFC 6455, section 5.5.1). Returns false while commands before it await their replies. Who
-    /// closes while a command blocks does not want its reply.
-    func answerClose(_ payload: [UInt8]) -> Bool {
-        guard connection.inFlight.isEmpty || connection.isBlocked else { return false }
-        send { WebSocketFrameWriter.append(.close, payload.span, to: &$0) }
-        connection.close(.requested)
+    /// Answers the client's close frame as the connection ends (RFC 6455, section 5.5.1). Returns false if there was none.
+    func answerClose(on socket: StreamSocket) -> Bool {
+        guard let payload = farewell.take() else { return false }
+        var frame: [UInt8] = []
+        WebSocketFrameWriter.append(.close, payload.span, to: &frame)
+        if connection.unfinished?.replies?.holdWhileSending(frame) == nil {
+            socket.send(frame)
+        }
         return true
     }
 
     /// Closes with a reason, except for invalid text in Webdis mode.
     func close(_ code: UInt16, _ text: StaticString, _ reason: CloseReason) {
+        farewell = nil
         if code != WebSocketCloseCode.invalidPayload || !rules.isWebdis { send { WebSocketFrameWriter.appendClose(code, text, to: &$0) } }
         connection.close(reason, .lingering)
     }

@@ -31,6 +31,8 @@ final class WebSocketSubscriptions: ChannelListener {
     /// Memory of the names in ``topics``, in bytes.
     private var topicBytes = 0
     private var pending: Pending?
+    /// When the last subscription was asked for, in monotonic milliseconds.
+    private var askedAt = 0
 
     init(_ session: WebSocketSession, _ connection: HTTPConnection) { (self.session, self.connection) = (session, connection) }
 
@@ -54,11 +56,21 @@ final class WebSocketSubscriptions: ChannelListener {
         connection.context.counters.countHTTPCommands(1)
         if subscription.isSubscribe {
             pending = Pending(isSubscribe: true, shown: command.presentation, topics: named, missing: Set(named))
+            askedAt = connection.context.loop.nowMilliseconds
             hub?.add(self, named)
         } else {
             unsubscribe(named, subscription.isPattern, command.presentation)
         }
         return true
+    }
+
+    /// Refuses a subscription that the master does not confirm. The earlier ones stay.
+    func giveUpIfOverdue() {
+        guard let pending, !pending.missing.isEmpty, connection.pool.isAnswerOverdue(askedAt: askedAt) else { return }
+        hub?.remove(self, pending.topics.filter { topics[$0] == nil })
+        connection.pool.counters.refusedNoMaster += 1
+        connection.responder.respond(.masterUnavailable, ResponseFraming())
+        endPending()
     }
 
     /// Returns whether changed rules still allow all of them.

@@ -46,12 +46,29 @@ extension Dispatcher {
         return mayBeWriting || !pool.awaited.hasRoute || busy.contains { !$0.pool.hasRoute || !($0.pool.clusterPool ?? $0.pool).hasRoute }
     }
 
+    /// Applies `redis.command_timeout` to the links that only this client uses. The pool does so for the shared ones.
+    public func giveUpOverdueLinks(of owner: RequestLedger.Owner, at pool: UpstreamPool, now: Int) {
+        if let link, link.isDedicated {
+            link.giveUpIfOverdue(now: now)
+        }
+        pool.context.routers[owner]?.links.giveUpOverdueOwnLinks(now: now)
+    }
+
     /// Carries out `ClientWait.Verdict.halfCloseLink` for a client that is not pinned.
     public func halfCloseBlockedLink(of owner: RequestLedger.Owner, at pool: UpstreamPool) {
         if let link, link.isDedicated, link.mayBeBlocked || link.session.nextKind == .slow {
             link.link?.halfClose()
         }
         pool.context.routers[owner]?.links.halfCloseBlocked()
+    }
+}
+
+extension DepartureCheck {
+    /// Returns the check after another look at the client's input; nil once the client is known to be there.
+    public func continued(inputBytes: Int, _ socket: StreamSocket, now: Int) -> DepartureCheck? {
+        var check = self
+        // If memory or unread replies keep reading paused, nothing more can be learned.
+        return check.hasPassed(inputBytes: inputBytes, hasUnread: socket.isReadingWanted && socket.hasUnreadInput, now: now) ? nil : check
     }
 }
 

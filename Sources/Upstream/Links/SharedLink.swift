@@ -372,8 +372,12 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         if session.isBetweenReplies, link.isReady { pool.idle.takeBack(link) } else { link.release() }
     }
 
-    public func giveUpIfOverdue(now: Int, limit: Int) {
-        guard !session.ledger.isEmpty, pausedSince == nil, now - waitingSince > limit else { return }
+    /// Applies `redis.command_timeout`. A script or a paused write that holds up nobody may take longer while the master answers the watch.
+    func giveUpIfOverdue(now: Int) {
+        let limit = pool.settings.redis.commandTimeoutMilliseconds
+        guard limit > 0, !session.ledger.isEmpty, pausedSince == nil, now - waitingSince > limit else { return }
+        let isAlwaysQuick = translation != nil || session.nextKind == .read || session.nextKind == .plain && !pool.serverIsPaused
+        guard group != nil || isAlwaysQuick || pool.outage.isReportedGone && !mayBeBlocked else { return }
         link?.abandon("no reply for \(limit) ms")
     }
 

@@ -162,9 +162,7 @@ public final class SharedLinks {
     }
 
     private func maintain(_ link: SharedLink, now: Int) {
-        if pool.settings.redis.commandTimeoutMilliseconds > 0 {
-            link.giveUpIfOverdue(now: now, limit: pool.settings.redis.commandTimeoutMilliseconds)
-        }
+        link.giveUpIfOverdue(now: now)
         link.giveUpOnSlowClient(now: now)
         link.closeIfAbandoned()
         if let suspicion = link.suspectedBlockage(now: now) { blockage.examine(link, for: suspicion) }

@@ -170,6 +170,12 @@ public final class UpstreamPool {
     /// Returns whether a request that has waited since `time`, in monotonic milliseconds, is refused.
     func isOverdue(since time: Int) -> Bool { isGivenUp || recovery.isOverdue(afterMilliseconds: loop.nowMilliseconds - time) }
 
+    /// Returns whether a request that may be held or in flight has outlasted both the hold and `redis.command_timeout`.
+    public func isAnswerOverdue(askedAt time: Int) -> Bool {
+        let limit = settings.redis.commandTimeoutMilliseconds
+        return limit > 0 && loop.nowMilliseconds - time > limit && isOverdue(since: time)
+    }
+
     /// Lets commands wait for the whole hold again, because a pause has ended or the pool has got other servers.
     public func expectMasterAnew() { outage.restart(now: loop.nowMilliseconds) }
 

@@ -203,6 +203,12 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     /// The links on which replies are awaited.
     var busyLinks: [UpstreamLink] { entries.filter { session.awaitedCount(of: $0.node) > 0 }.compactMap(\.link.link) }
 
+    func giveUpOverdueOwnLinks(now: Int) {
+        for entry in entries where entry.isOwn {
+            entry.link.giveUpIfOverdue(now: now)
+        }
+    }
+
     func halfCloseBlocked() {
         for entry in entries where entry.isOwn && entry.link.mayBeBlocked {
             entry.link.link?.halfClose()

@@ -1,0 +1,89 @@
+import EventLoop
+import Forwarding
+import Gateway
+import Upstream
+
+/// Tells ``ClientWait`` what a client of HTTP/1, a stream of HTTP/2 or a WebSocket waits for, and carries out its verdict.
+struct HTTPWaitReview {
+    let client: HTTPConnection
+    private var context: LoopContext { client.context }
+
+    var wait: ClientWait {
+        guard client.stream == nil else { return .listening }
+        let hasUnreadRequests = client.inputCount > 0 && !client.hasRoom || client.webSocket?.hasWaitingMessages ?? false
+        let hasBacklog = client.hasBacklog || hasUnreadRequests || client.webSocket?.isChangingSubscriptions ?? false
+        var facts = client.dispatcher.facts(
+            of: client.owner, at: client.pool, inFlight: client.inFlight.count, hasBacklog: hasBacklog, silentMilliseconds: client.silentMilliseconds)
+        // The end has stood behind the requests that were held.
+        facts.isHeld = facts.isHeld || client.hasEnded && client.unfinished?.departureCheck != nil
+        facts.isBlocked = client.isBlocked
+        facts.hasUnanswered = hasBacklog || !client.inFlight.isEmpty
+        facts.isListening = client.webSocket != nil
+        return ClientWait(facts)
+    }
+
+    func review() {
+        guard let socket = client.socket else { return }
+        let silence = client.silentMilliseconds
+        let idleLimit = context.settings.http.idleTimeoutMilliseconds
+        // A stream never reads its input, so an end behind that input counts at once.
+        let isInputOver = client.hasEnded || client.stream != nil && socket.hasPeerLeftUnread
+        var peer = ClientWait.Peer(socket, hasEnded: isInputOver, silentMilliseconds: silence, router: context.routers[client.owner])
+        peer.isIdleTimeOver = idleLimit > 0 && silence > idleLimit
+        switch ClientWait.verdict(on: peer, wait) {
+        case .goOn: break
+        case .halfCloseLink: client.dispatcher.halfCloseBlockedLink(of: client.owner, at: client.pool)
+        case .close(.idleTimeout) where client.isInBody && !peer.hasUnsentOutput: client.refuseBegunRequest(.requestTimeout, .idleTimeout)
+        case .close(let reason): client.close(reason)
+        }
+    }
+
+    /// Applies all that depends on time.
+    func sweep(_ socket: StreamSocket, now: Int) {
+        if !socket.isReadingWanted, !client.hasEnded, client.http2 == nil, wait.lacksMaster {
+            client.begunWork.departureCheck = DepartureCheck()
+        }
+        if !client.inFlight.isEmpty {
+            client.resumeReplies()
+            client.dispatcher.giveUpOverdueLinks(of: client.owner, at: client.pool, now: now)
+        }
+        if let work = client.unfinished {
+            sweep(work, now: now)
+        }
+        review()
+    }
+
+    private func sweep(_ work: UnfinishedWork, now: Int) {
+        if work.memorySince != nil || work.departureCheck != nil {
+            client.pump()
+        }
+        work.webSocket?.sweep(now: now)
+        work.stream?.sweep(now: now)
+        // The rest of a head cannot arrive while nothing is read.
+        if work.headStartedAt != nil, !client.hasRoom {
+            work.headStartedAt = now
+        }
+        // Responses are sent in order, so a timeout is reported once all earlier requests are answered.
+        guard client.socket != nil, client.isAllAnswered, work.stream == nil else { return }
+        if let since = work.memorySince, now - since > context.memory.waitMilliseconds {
+            client.refuseForMemory()
+        } else if let since = work.headStartedAt, now - since > context.settings.http.headerTimeoutMilliseconds {
+            client.responder.respond(.requestTimeout, ResponseFraming(), .headerTimeout)
+        }
+    }
+
+    /// Goes on with the client's ``DepartureCheck``. Returns whether its requests must wait for that. Without a master nothing can run anyway.
+    func checksDeparture(_ work: UnfinishedWork) -> Bool {
+        guard let socket = client.socket, !client.hasEnded else { return true }
+        guard let check = work.departureCheck, !wait.lacksMaster, !work.isOverdue else { return false }
+        work.departureCheck = check.continued(inputBytes: client.inputCount, socket, now: context.loop.nowMilliseconds)
+        return work.departureCheck != nil
+    }
+
+    /// Whether a client whose connection has failed has sent a pipeline with writes that Redis does not have yet.
+    var hasUnfinishedWrites: Bool {
+        guard case .batch(let batch)? = client.unfinished?.backlog.first else { return false }
+        let requests = batch.transaction.requests
+        return KeptRequest.mayHaveEffect(requests.span, context.kinds)
+    }
+}
