@@ -16,6 +16,8 @@ final class StreamExtras {
     var deadline: LoopTimer?
     var statedPeer: StatedPeer?
     var lingeredBytes = 0
+    /// The bytes that the peer lacked at the last look, in the output buffer and in the kernel.
+    var undelivered: (buffered: Int32, queued: Int32) = (0, 0)
     /// Takes the bytes instead of a descriptor.
     var carrier: (any StreamCarrier)?
     /// Whether the carrier took less than it was offered.

@@ -10,6 +10,17 @@ extension StreamSocket {
     /// Whether the peer has left unnoticed while reading is paused.
     public var hasPeerLeftUnread: Bool { !isReadingWanted && hasPeerLeft }
 
+    /// Returns whether the peer has taken bytes since the last call. The kernel holds megabytes, so on a slow line the output buffer alone
+    /// can stay as it is for minutes.
+    public func takeProgress() -> Bool {
+        var queued: Int32 = 0
+        if fd >= 0 {
+            _ = ioctl(fd, UInt(TIOCOUTQ), &queued)
+        }
+        let former = exchange(&madeExtras.undelivered, with: (Int32(clamping: unsentBytes), queued))
+        return unsentBytes < former.buffered || queued != former.queued
+    }
+
     /// Keeps the peer's address for the log. After a reset, the kernel tells it only by SO_PEERNAME, and only for its exact length.
     func rememberPeer() {
         for size in [MemoryLayout<sockaddr_in6>.size, MemoryLayout<sockaddr_in>.size] where fd >= 0 && statedPeer == nil {

@@ -18,8 +18,8 @@ public final class StreamSocket: SocketEventHandler {
     static let lingerBytesMax = 1 << 20
     /// How many times that long after ``lingerWhileInputArrives()``.
     private static let lingerRoundsMax: UInt8 = 30
-    /// How long a finishing socket waits for a peer that takes none of the unsent bytes.
-    private static let finishStallMilliseconds = 10_000
+    /// How long a finishing socket usually waits for a peer that takes none of the unsent bytes.
+    public static let finishStallMilliseconds = 10_000
 
     /// The most bytes for which a copy costs less than an interruption by a system call.
     private static let copiedBytesMax = 2048
@@ -337,21 +337,24 @@ public final class StreamSocket: SocketEventHandler {
     ///
     /// - Parameter lingering: whether to read and discard for a moment what the peer still sends. Closing with unread bytes would
     ///   reset the connection, and the peer could lose what was sent (RFC 9112, section 9.6).
-    public func finish(lingering: Bool = false) {
+    /// - Parameter stallMilliseconds: how long the peer may take nothing; nil if the carrier limits that.
+    public func finish(lingering: Bool = false, stallMilliseconds: Int? = finishStallMilliseconds) {
         guard phase == .open else { return close() }
         extras?.isWritingHeld = false
         phase = .finishing
         if lingering, input != .ended, fd >= 0 { madeExtras.isLingering = true }
         readEvent?.remove()
-        if !output.isEmpty { watchProgress() }
+        // Most output is sent at the end of this turn, and needs no look at the kernel.
+        if isWaitingWritable { _ = takeProgress() }
+        if !output.isEmpty, let stallMilliseconds { watchProgress(stallMilliseconds) }
         if !isWaitingWritable { loop.hasUnsent(self) }
     }
 
     /// Closes the socket if the peer takes nothing for a while.
-    private func watchProgress() {
+    private func watchProgress(_ milliseconds: Int) {
         let left = output.count
-        deadline = LoopTimer(loop, milliseconds: Self.finishStallMilliseconds) { [unowned self] in
-            if output.count < left { watchProgress() } else { close() }
+        deadline = LoopTimer(loop, milliseconds: milliseconds) { [unowned self] in
+            if takeProgress() || output.count < left { watchProgress(milliseconds) } else { close() }
         }
     }
 

@@ -6,7 +6,6 @@ import HTTP1
 import HTTP2
 import Observability
 import Upstream
-import WebSocket
 
 /// One HTTP client's socket, or one stream of HTTP/2: requests are read, begun and answered in the order sent.
 ///
@@ -266,33 +265,14 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         let before = context.unaccountedHTTPCommands
         if !mayHaveLeftUnseen() { startRequests() }
         if awaitsLink, pool.isGivenUp { refuseRequests() }
+        unfinished?.webSocket?.readAhead(upTo: waiting.inputBytesMax)
         context.accountHTTPCommands(since: before, to: owner)
         if hasEnded {
             waiting.review()
         }
-        guard socket != nil, !flags[.isDraining] || !endsForShutdown() else { return }
-        let readsOn = inputCount == 0 && unfinished == nil || takesMoreInput
+        guard socket != nil, !flags[.isDraining] || !waiting.endsForShutdown(isMidRequest: intake.isMidRequest) else { return }
+        let readsOn = inputCount == 0 && unfinished == nil || waiting.takesMoreInput
         if !readsOn { socket?.pauseReading() } else if flags[.isCarried] || socket?.isReadingWanted == false { socket?.resumeReading() }
-    }
-
-    /// While something is waiting, some more input is read, so that the client's end is noticed.
-    private var takesMoreInput: Bool {
-        guard unfinished?.memorySince == nil else { return false }
-        let check = unfinished?.departureCheck
-        guard stream != nil || webSocket != nil || isBlocked || awaitsLink || check != nil else { return inputCount == 0 || hasRoom }
-        return inputCount <= max(pool.settings.redis.linkBufferBytes, context.memory.isShort ? 0 : check?.inputBytesMax ?? 0)
-    }
-
-    /// Ends a draining connection that awaits nothing. Returns whether it has.
-    private func endsForShutdown() -> Bool {
-        if let stream {
-            stream.finish(.shutdown)
-        } else if let webSocket, inFlight.isEmpty {
-            webSocket.close(WebSocketCloseCode.goingAway, "The server is going away.", .shutdown)
-        } else if isAllAnswered, !intake.isMidRequest, inputCount == 0 {
-            close(.shutdown)
-        }
-        return socket == nil
     }
 
     @inline(__always) private func startRequests() {
@@ -303,7 +283,6 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             let rules = rules
             while service == served, socket != nil, unfinished == nil ? inputCount > 0 || intake.isMidRequest : beginBacklog(), readRequest(rules) {}
         } while service != served
-        unfinished?.webSocket?.readAhead()
     }
 
     /// Starts the steps that are planned. Returns false if nothing more may be read now.

@@ -2,6 +2,7 @@ import EventLoop
 import Forwarding
 import Gateway
 import Upstream
+import WebSocket
 
 /// Tells ``ClientWait`` what a client of HTTP/1, a stream of HTTP/2 or a WebSocket waits for, and carries out its verdict.
 struct HTTPWaitReview {
@@ -38,8 +39,38 @@ struct HTTPWaitReview {
         }
     }
 
+    /// While something is waiting, some more input is read, so that the client's end is noticed.
+    var takesMoreInput: Bool {
+        let work = client.unfinished
+        guard work?.memorySince == nil else { return false }
+        let isLasting = work?.stream != nil || work?.webSocket != nil || client.isBlocked
+        guard isLasting || client.dispatcher.wait == .link || work?.departureCheck != nil else { return client.inputCount == 0 || client.hasRoom }
+        return client.inputCount <= inputBytesMax
+    }
+
+    var inputBytesMax: Int {
+        guard !context.memory.isShort else { return MemoryBounds.smallBytes }
+        return max(client.pool.settings.redis.linkBufferBytes, client.unfinished?.departureCheck?.inputBytesMax ?? 0)
+    }
+
+    /// Ends a draining connection that awaits nothing. Returns whether it has.
+    func endsForShutdown(isMidRequest: Bool) -> Bool {
+        if let stream = client.stream {
+            stream.finish(.shutdown)
+        } else if let webSocket = client.webSocket, client.inFlight.isEmpty {
+            webSocket.close(WebSocketCloseCode.goingAway, "The server is going away.", .shutdown)
+        } else if client.isAllAnswered, !isMidRequest, client.inputCount == 0 {
+            client.close(.shutdown)
+        }
+        return client.socket == nil
+    }
+
     /// Applies all that depends on time.
     func sweep(_ socket: StreamSocket, now: Int) {
+        // A stream of HTTP/2 may only await its turn, so its connection judges the progress.
+        if socket.unsentBytes > 0, client.http2 != nil || socket.takeProgress() {
+            client.noteActivity()
+        }
         if !socket.isReadingWanted, !client.hasEnded, client.http2 == nil, wait.lacksMaster {
             client.begunWork.departureCheck = DepartureCheck()
         }
@@ -76,7 +107,8 @@ struct HTTPWaitReview {
     func checksDeparture(_ work: UnfinishedWork) -> Bool {
         guard let socket = client.socket, !client.hasEnded else { return true }
         guard let check = work.departureCheck, !wait.lacksMaster, !work.isOverdue else { return false }
-        work.departureCheck = check.continued(inputBytes: client.inputCount, socket, now: context.loop.nowMilliseconds)
+        work.departureCheck = check.continued(
+            inputBytes: client.inputCount + (work.webSocket?.messageBytes ?? 0), socket, now: context.loop.nowMilliseconds)
         return work.departureCheck != nil
     }
 

@@ -623,6 +623,9 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     // MARK: Time
 
     func sweep(now: Int) {
+        if let socket, socket.unsentBytes > 0, socket.takeProgress() {
+            noteActivity()
+        }
         waiting.review()
         guard let socket else { return }
         waiting.reviewPausedInput(socket, now: now)

@@ -35,7 +35,7 @@ public enum ClientWait: CaseIterable, Sendable {
         }
 
         public var input: Input = .open
-        /// How long nothing has been sent to the client, or received from it.
+        /// How long the client has sent nothing, and has been given or has taken nothing.
         public var silentMilliseconds: Int = 0
         public var hasUnsentOutput: Bool = false
         /// Whether an injected fault keeps the next reply from it for ever.
@@ -78,6 +78,10 @@ public enum ClientWait: CaseIterable, Sendable {
 
     /// - Parameter wait: evaluated only if it matters, which is rare.
     public static func verdict(on peer: Peer, _ wait: @autoclosure () -> ClientWait) -> Verdict {
+        // Its requests wait for nothing but its own reading.
+        if peer.isIdleTimeOver, peer.hasUnsentOutput, wait() == .inFlight {
+            return .close(.idleTimeout)
+        }
         guard peer.input == .open else { return wait().verdictAfterEnd(peer) }
         if peer.isLoginTimeOver, wait() == .loggingIn {
             return .close(.loginTimeout)

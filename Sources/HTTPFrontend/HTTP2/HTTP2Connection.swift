@@ -15,8 +15,6 @@ import Upstream
 final class HTTP2Connection: StreamSocketDelegate {
     /// The most bytes of frames that wait in the socket. More are created once these are sent.
     private static let outputBytesMax = 256 << 10
-    /// How long a client may read nothing of a response that is complete, in milliseconds.
-    private static let stallMilliseconds = 10_000
     /// How long other streams wait for the response of one, in milliseconds.
     private static let awaitedMilliseconds = 100
 
@@ -280,20 +278,39 @@ extension HTTP2Connection: FrontConnection {
             announceEnd()
         }
         let settings = context.settings.http
+        // The rest of a head cannot arrive while nothing is read.
+        if !socket.isReadingWanted { headUnderWay?.since = now }
         if let headUnderWay, now - headUnderWay.since > settings.headerTimeoutMilliseconds { return end(.headerTimeout) }
-        // A client that has closed its side cannot open a window either.
-        let opensNoWindow = hasEnded && socket.unsentBytes == 0 && !isOutputDue
         for stream in streams.values {
             // Its command may block, and other streams do not wait for that.
             if let since = stream.awaitedSince, now - since > Self.awaitedMilliseconds { noteNotAwaited(stream) }
-            let waitingBytes = session.waitingBytes(on: stream.number)
-            let isStalled = stream.stalledMilliseconds(waitingBytes: waitingBytes, now: now) > Self.stallMilliseconds
-            guard isStalled || opensNoWindow && waitingBytes > 0 else { continue }
-            session.reset(stream.number, .cancelled)
-            scheduleOutput()
         }
-        if session.takeProgress() || !streams.isEmpty { lastActivity = now }
-        if settings.idleTimeoutMilliseconds > 0, now - lastActivity > settings.idleTimeoutMilliseconds { end(.idleTimeout) }
+        reviewProgress(now: now)
+    }
+
+    /// A response may only await its turn, so the progress of the whole connection counts.
+    private func reviewProgress(now: Int) {
+        let unread = streams.values.filter { !$0.isListening && session.waitingBytes(on: $0.number) > 0 }
+        let hasOutput = !unread.isEmpty || socket.unsentBytes > 0
+        let limit = hasOutput ? context.stallMilliseconds(on: .http) : context.settings.http.idleTimeoutMilliseconds
+        var isOverdue: Bool { limit > 0 && now - lastActivity > limit }
+        let awaitsRedis = unread.isEmpty && !streams.isEmpty
+        if session.takeProgress() || awaitsRedis || (hasOutput || isOverdue) && socket.takeProgress() { lastActivity = now }
+        if isOverdue, streams.isEmpty || socket.unsentBytes > 0 {
+            return hasOutput ? close(.idleTimeout) : end(.idleTimeout)
+        }
+        // A client that has closed its side cannot open a window either.
+        let opensNoWindow = hasEnded && socket.unsentBytes == 0 && !isOutputDue
+        guard isOverdue || opensNoWindow, !unread.isEmpty else { return }
+        if isOverdue {
+            context.notice(
+                "HTTP/2 responses are cancelled: their client has read nothing for http.idle_timeout", ["peer": "\(peer?.description ?? "unknown")"])
+        }
+        for stream in unread {
+            session.reset(stream.number, .cancelled)
+        }
+        lastActivity = now
+        scheduleOutput()
     }
 
     // The connection itself has no link to Redis.

@@ -30,8 +30,6 @@ final class HTTP2Stream: StreamCarrier {
     private var responseBytes = 0
     /// Whether Redis's reply was large, whatever the response.
     private var isReplyLarge = false
-    /// The bytes that waited for the client at the last check after the end of service, and since when they have not changed.
-    private var lastLook: (waitingBytes: Int, at: Int)?
 
     init(_ number: Int32, _ head: AssembledHead, _ connection: HTTP2Connection) {
         (self.number, self.head, self.connection) = (number, head, connection)
@@ -53,6 +51,8 @@ final class HTTP2Stream: StreamCarrier {
     }
 
     private var isServed: Bool { head != nil || served != nil }
+    /// Whether its response has no end. Such a client is bounded by its unread bytes, as over HTTP/1.
+    var isListening: Bool { served?.connection.stream != nil }
     /// Memory held for received bytes.
     var heldBytes: Int { held.capacity + (head?.bytes.count ?? 0) }
 
@@ -130,15 +130,5 @@ final class HTTP2Stream: StreamCarrier {
         (head, served) = (nil, nil)
         connection.consumed(held.count, of: self)
         held.removeAll()
-    }
-
-    /// Returns how long the client has read nothing of the remaining response.
-    func stalledMilliseconds(waitingBytes: Int, now: Int) -> Int {
-        guard !isServed else { return 0 }
-        guard let last = lastLook, last.waitingBytes == waitingBytes else {
-            lastLook = (waitingBytes, now)
-            return 0
-        }
-        return now - last.at
     }
 }

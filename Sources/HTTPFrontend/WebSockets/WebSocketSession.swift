@@ -62,9 +62,9 @@ final class WebSocketSession {
         return true
     }
 
-    /// Reads on behind a waiting command, up to `redis.link_buffer`.
-    func readAhead() {
-        while waitingBytes.count <= context.comfortableOutputBytes, let event = readMessage() {
+    /// Reads on behind a waiting command.
+    func readAhead(upTo bytesMax: Int) {
+        while waitingBytes.count <= bytesMax, let event = readMessage() {
             waiting.append(event)
             waitingBytes.change(to: waitingBytes.count + Self.size(of: event))
         }

@@ -41,11 +41,13 @@ package struct ClientClosing {
             context.counters.outputLimitDisconnects += 1
         }
         log(client, socket, name: name, in: context)
+        let stallMilliseconds = client.front.map { context.stallMilliseconds(on: $0) }
         release()
-        if manner == .aborting {
+        // A client that has read nothing for the whole timeout gets no second one.
+        if manner == .aborting || reason == .idleTimeout && manner == .finishing && socket.unsentBytes > 0 {
             socket.abort()
         } else {
-            socket.finish(lingering: manner == .lingering)
+            socket.finish(lingering: manner == .lingering, stallMilliseconds: stallMilliseconds)
         }
     }
 
@@ -81,6 +83,17 @@ package struct ClientClosing {
         if !isLogged, client.front != nil {
             context.log.debug(message, metadata: metadata())
         }
+    }
+}
+
+extension LoopContext {
+    private static let httpStallMilliseconds: Int = 75_000
+
+    /// Returns how long a client may take nothing of a response that is complete. That is bounded even without an idle timeout.
+    package func stallMilliseconds(on front: Front) -> Int {
+        guard front == .http else { return StreamSocket.finishStallMilliseconds }
+        let idleLimit = settings.http.idleTimeoutMilliseconds
+        return idleLimit > 0 ? idleLimit : Self.httpStallMilliseconds
     }
 }
 
