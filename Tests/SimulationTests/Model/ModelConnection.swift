@@ -26,6 +26,8 @@ final class ModelConnection {
     var isSilent = false
     /// While it is set, no further command is read.
     var isBlocked = false
+    /// Ends the client's BLPOP or XREAD with an error; nil if it awaits no data.
+    var endWait: ((ReplyValue) -> Void)?
     private var input = ReplyStream(bytesMax: 1 << 20)
 
     init(_ end: WireEnd, in process: ModelProcess) {
@@ -52,6 +54,13 @@ final class ModelConnection {
         }
     }
 
+    func unsubscribe(from names: some Sequence<String>) {
+        for name in names {
+            channels.removeAll { $0 == name }
+            push(.array([.bulk("unsubscribe"), .bulk(name), .integer(Int64(channels.count))]))
+        }
+    }
+
     func publish(_ message: String, on channel: String, read: @escaping () -> Void = {}) {
         if channels.contains(channel) { push(.bulks(["message", channel, message]), read: read) }
     }
@@ -64,6 +73,10 @@ final class ModelConnection {
     }
 
     private func read() {
+        // Redis notices the end of a client that awaits data.
+        if endWait != nil, end.received.contains(where: { if case .bytes = $0 { false } else { true } }) {
+            end.close()
+        }
         do {
             while isOpen, !isBlocked {
                 if let value = try input.next() {

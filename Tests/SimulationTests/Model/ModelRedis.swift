@@ -162,6 +162,9 @@ final class ModelRedis: ModelListener {
         timeline.note("\(host.label) follows \(endpoint.map { "\($0)" } ?? "no one")")
         master = endpoint
         busyUntil = 0
+        for connection in openConnections where endpoint != nil {
+            connection.endWait?(.error("UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)"))
+        }
         dropLink()
         syncBeganAt = nil
         if endpoint == nil {

@@ -8,7 +8,7 @@ struct RedisCommands {
     private static let readOnly = ReplyValue.error("READONLY You can't write against a read only replica.")
     private static let busy = ReplyValue.error("BUSY Redis is busy running a script.")
     private static let allowedWhileBusy: Set = ["SCRIPT", "HELLO", "MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH"]
-    private static let writes: Set = ["RPUSH", "SET", "PEXPIRE", "PEXPIREAT", "ZADD", "ZREM", "ZREMRANGEBYSCORE"]
+    private static let writes: Set = ["RPUSH", "BLPOP", "SET", "PEXPIRE", "PEXPIREAT", "ZADD", "ZREM", "ZREMRANGEBYSCORE"]
 
     let server: ModelRedis
     let connection: ModelConnection
@@ -19,6 +19,7 @@ struct RedisCommands {
         guard !isPostponed(name) else { return block(until: { !isPostponed(name) }, then: { answer(words) }) }
         server.commandCounts[
             ["CLUSTER", "CLIENT", "INFO"].contains(name) ? words.prefix(2).joined(separator: " ").uppercased() : name, default: 0] += 1
+        if name == "UNSUBSCRIBE" { return connection.unsubscribe(from: words.dropFirst()) }
         if name == "SUBSCRIBE" {
             let due = server.network.timeline.now + (server.subscriptionDelays[words[1]] ?? 0)
             return block(until: { server.network.timeline.now >= due }, then: { connection.subscribe(to: words.dropFirst()) })
@@ -35,7 +36,30 @@ struct RedisCommands {
             return connection.send(.simpleString("QUEUED"))
         }
         if name == "WAIT", server.isMaster { return awaitReplicas(count: Int(words[1]) ?? 0, milliseconds: Int(words[2]) ?? 0) }
+        if name == "BLPOP", words.count == 5 { return awaitData(for: Int(words[3]) ?? 0) { run(["RPUSH", words[1], words[2]]) } }
+        if name == "XREAD" { return awaitData(for: Int(words[2]) ?? 0) { .null } }
         connection.send(run(words), read: read)
+    }
+
+    /// Gives `reply` after so many milliseconds, and once another client could have written.
+    private func awaitData(for milliseconds: Int, then reply: @escaping () -> ReplyValue) {
+        var isOver = false
+        connection.isBlocked = true
+        connection.endWait = { [unowned connection] answer in
+            isOver = true
+            connection.endWait = nil
+            connection.unblock { connection.send(answer) }
+        }
+        func look(after delay: Int) {
+            server.process.after(delay) {
+                guard !isOver, connection.isOpen else { return }
+                let takesWrites = !server.isPaused && !server.isBusy && !isPostponed("RPUSH")
+                guard takesWrites else { return look(after: 10) }
+                let finish = connection.endWait
+                finish?(reply())
+            }
+        }
+        look(after: milliseconds)
     }
 
     private func isPostponed(_ name: String) -> Bool {
@@ -52,7 +76,7 @@ struct RedisCommands {
         if isWrite, !server.isMaster { return Self.readOnly }
         if isWrite, !server.isLoading, server.replicas.count < server.replicasMin { return .error("NOREPLICAS Not enough good replicas to write.") }
         if name == "EXISTS", !server.isMaster, server.source == nil, !server.servesStaleData { return .error("MASTERDOWN Link with MASTER is down") }
-        return server.isLoading && (isWrite || ["LLEN", "PING", "PEXPIRETIME", "WAIT", "EXISTS", "EVAL_RO", "REPLICAOF"].contains(name))
+        return server.isLoading && (isWrite || ["LLEN", "XREAD", "PING", "PEXPIRETIME", "WAIT", "EXISTS", "EVAL_RO", "REPLICAOF"].contains(name))
             ? Self.loading : nil
     }
 
@@ -90,6 +114,10 @@ struct RedisCommands {
         switch words[1] {
         case "ID": return .integer(Int64(connection.id))
         case "REPLY": connection.isSilent = words[2] == "OFF"
+        case "UNBLOCK":
+            let finish = server.openConnections.first { "\($0.id)" == words[2] }?.endWait
+            finish?(words.last == "ERROR" ? .error("UNBLOCKED client unblocked via CLIENT UNBLOCK") : .null)
+            return .integer(finish == nil ? 0 : 1)
         case "UNPAUSE": server.writesPausedUntil = 0
         case "PAUSE" where words.last == "WRITE": server.writesPausedUntil = server.network.timeline.now + (Int(words[2]) ?? 0)
         case "PAUSE": server.pausedUntil = server.network.timeline.now + (Int(words[2]) ?? 0)

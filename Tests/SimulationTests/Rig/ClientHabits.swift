@@ -3,13 +3,14 @@ import TestSupport
 /// How a ``ModelClient`` uses its connection.
 struct ClientHabits {
     /// What the client asks for at its start, and keeps.
-    enum State: CaseIterable {
-        case name, option, subscription
+    enum State {
+        case name, option, subscription, webSubscription
 
         var commands: [[String]] {
             switch self {
             case .name: [["CLIENT", "SETNAME", "worker"]]
             case .option: [["CLIENT", "NO-EVICT", "ON"]]
+            case .webSubscription: [["SUBSCRIBE", "news"]]
             case .subscription: [["HELLO", "3"], ["SUBSCRIBE", "news"]]
             }
         }
@@ -17,14 +18,17 @@ struct ClientHabits {
         /// Returns whether a server's connection may run the commands of a client with this state.
         func isKept(on connection: ModelConnection) -> Bool {
             switch self {
-            // The proxy keeps a name by itself.
-            case .name: true
+            // The proxy keeps a name by itself, and a WebSocket's subscriptions on another connection.
+            case .name, .webSubscription: true
             case .option: connection.isExemptFromEviction
             case .subscription: connection.speaksRESP3 && connection.channels == ["news"]
             }
         }
     }
 
+    enum Way { case resp, http, webSocket }
+
+    var way = Way.resp
     var state: State?
     /// Whether it awaits each reply, so that a fault can strike between any two steps of a transaction.
     var goesStepByStep = false
@@ -33,8 +37,13 @@ struct ClientHabits {
 }
 
 extension ClientHabits {
-    init(drawnBy random: inout SeededGenerator, timesOut: Bool) {
-        state = random.chance(75) ? State.allCases.randomElement(using: &random) : nil
+    init(_ way: Way, drawnBy random: inout SeededGenerator, timesOut: Bool) {
+        self.way = way
+        switch way {
+        case .resp: state = random.chance(75) ? [.name, .option, .subscription].randomElement(using: &random) : nil
+        case .webSocket: state = random.chance(40) ? .webSubscription : nil
+        case .http: break
+        }
         goesStepByStep = random.chance(60)
         timeoutMilliseconds = timesOut ? random.number(50...400) : nil
     }

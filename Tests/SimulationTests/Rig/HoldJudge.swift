@@ -26,6 +26,9 @@ struct HoldJudge {
 
     func isHoldOver(at time: Int) -> Bool { time - servedAt >= holdMilliseconds }
 
+    /// Returns whether a refusal at `time` would be right, by the same margin as for commands.
+    func mayRefuse(at time: Int) -> Bool { isHoldOver(at: time + Self.toleranceMilliseconds) }
+
     mutating func threadStalls(during time: Range<Int>) {
         let overlapped = stalls.first { $0.end >= time.lowerBound }
         stalls.append((time.lowerBound, time.upperBound, overlapped?.servedAt ?? servedAt))

@@ -3,7 +3,12 @@ import RESP
 /// A client of the proxy. Each of its writes has a value of its own, so that a ``WriteJudge`` can follow it.
 final class ModelClient {
     struct Command {
-        enum Kind { case setup, read, write, multi, queued, exec, discard, watch, unwatch }
+        enum Kind {
+            case setup, read, write, multi, queued, exec, discard, watch, unwatch
+
+            /// The result of a `/multi-exec`, which is refused as one write is.
+            case webTransaction
+        }
 
         let kind: Kind
         let words: [String]
@@ -29,7 +34,8 @@ final class ModelClient {
 
     let number: Int
     let habits: ClientHabits
-    let connection: ModelConnection
+    let connection: any ClientWay
+    private var hasLeft = false
     private(set) var commands: [Command] = []
     private(set) var replies: [ReplyValue] = []
     /// The values of the writes that have succeeded.
@@ -46,12 +52,19 @@ final class ModelClient {
         self.timeline = timeline
         self.judge = judge
         steps = (habits.state?.commands ?? []).map { Command(kind: .setup, words: $0) }
-        connection = ModelConnection(end, in: ModelProcess(timeline))
+        switch habits.way {
+        case .resp: connection = ModelConnection(end, in: ModelProcess(timeline))
+        case .http: connection = HTTPWay(end)
+        case .webSocket: connection = WebSocketWay(end)
+        }
         connection.valueArrived = { [unowned self] in received($0) }
-        connection.peerClosed = { [unowned self] in judge.proxyClosed(self) }
+        connection.peerClosed = { [unowned self] in
+            guard !hasLeft else { return }
+            judge.proxyClosed(self)
+        }
     }
 
-    var isOpen: Bool { connection.isOpen }
+    var isOpen: Bool { !hasLeft && !connection.end.isClosed }
     var unansweredCount: Int { commands.count - replies.count }
     var unanswered: ArraySlice<Command> { commands.dropFirst(replies.count) }
     var oldestUnansweredAt: Int? { isOpen ? unanswered.first?.sentAt : nil }
@@ -66,30 +79,29 @@ final class ModelClient {
     /// Sends a write, and returns its value.
     @discardableResult func write(_ key: String = "list") -> String {
         let command = newWrite(key)
-        send(command)
+        send([command])
         return command.values[0]
     }
 
-    func killScript() { send(Command(kind: .read, words: ["SCRIPT", "KILL"])) }
+    func killScript() { send([Command(kind: .read, words: ["SCRIPT", "KILL"])]) }
 
     /// Sends a write, a read or a transaction, or the next step of one.
     func sendAnything() {
         let awaitsReplies = habits.goesStepByStep || isSettingUp
         guard !awaitsReplies || unansweredCount == 0 else { return }
         if steps.isEmpty {
-            steps = drawCommands()
+            steps = habits.way == .resp ? drawCommands() : drawWebCommands()
         }
-        for _ in 0..<(awaitsReplies ? 1 : steps.count) {
-            send(steps.removeFirst())
-        }
+        send(awaitsReplies && habits.way == .resp ? [steps.removeFirst()] : exchange(&steps, with: []))
     }
 
     func leave(by closing: Closing = .reset) {
         guard isOpen else { return }
         timeline.note("client\(number) leaves by \(closing)")
         judge.clientLeft(self, closing)
+        hasLeft = true
         switch closing {
-        case .fin: connection.end.close()
+        case .fin: connection.sayGoodbye()
         case .reset: connection.end.abort()
         }
     }
@@ -120,6 +132,36 @@ final class ModelClient {
         case 7: return [Command(kind: .unwatch, words: ["UNWATCH"])]
         default: return newTransaction(key)
         }
+    }
+
+    private func drawWebCommands() -> [Command] {
+        let key = "k\(timeline.random.number(0...2))"
+        switch timeline.random.number(1...10) {
+        case 1, 2: return [newWrite(key)]
+        case 3: return [newRead()]
+        // A client that sent more behind a long poll would have nothing else in flight for most of the time.
+        case 4 where unansweredCount == 0: return [newPop(key)]
+        case 5 where unansweredCount == 0:
+            return [Command(kind: .read, words: ["XREAD", "BLOCK", "\(timeline.random.number(50...1500))", "STREAMS", "read-" + newValue(), "0"])]
+        case 6...8 where habits.way == .http: return newWebTransaction(key)
+        default: return (0..<timeline.random.number(2...4)).map { _ in timeline.random.chance(70) ? newWrite(key) : newRead() }
+        }
+    }
+
+    /// In the model, a pop that gets its job after the given milliseconds stores its second word as a write does.
+    private func newPop(_ key: String) -> Command {
+        let values = newWrite(key).values
+        return Command(kind: .write, words: ["BLPOP", key, values[0], "\(timeline.random.number(0...600))", "0"], values: values)
+    }
+
+    /// A new client's long transaction gets a link of its own.
+    private func newWebTransaction(_ key: String) -> [Command] {
+        let values = (0..<(timeline.random.chance(15) ? 18 : timeline.random.number(1...3))).map { _ in newValue() }
+        for value in values {
+            judge.expect(value, as: Write(key: key, transaction: values), of: self)
+        }
+        let queued = values.map { Command(kind: .queued, words: ["RPUSH", key, $0]) }
+        return [Command(kind: .multi, words: ["MULTI"])] + queued + [Command(kind: .webTransaction, words: ["EXEC"], values: values)]
     }
 
     private func newWrite(_ key: String) -> Command {
@@ -154,12 +196,14 @@ final class ModelClient {
         return "c\(number)-\(valueCount)"
     }
 
-    private func send(_ command: Command) {
-        var command = command
-        command.sentAt = timeline.now
-        command.oldestSentAt = judge.oldestUnansweredAt() ?? timeline.now
-        commands.append(command)
-        connection.send(.bulks(command.words))
+    private func send(_ together: [Command]) {
+        let oldestSentAt = judge.oldestUnansweredAt() ?? timeline.now
+        for var command in together {
+            command.sentAt = timeline.now
+            command.oldestSentAt = oldestSentAt
+            commands.append(command)
+        }
+        connection.send(commands: together.map(\.words))
     }
 }
 

@@ -25,8 +25,8 @@ final class Storm {
 
     /// The first clients only pipeline and wait. The others have drawn habits, and the last ones time out.
     private static let plainClientCount = 2
-    private static let patientClientCount = 4
-    private static let clientCount = 6
+    private static let patientClientCount = 6
+    private static let ways: [ClientHabits.Way] = [.resp, .resp, .resp, .resp, .http, .webSocket, .resp, .resp, .http, .webSocket]
     private static let stormMilliseconds = 6000
     /// A connection that was begun before the end of a partition takes `redis.connect_timeout` to fail.
     private static let healingMilliseconds = 1200
@@ -49,6 +49,8 @@ final class Storm {
     /// Whether only its first fault may endanger the data, so that no loss is excused.
     private let hasSingleFault: Bool
     private var clients: [ModelClient] = []
+    private let page: ModelPage
+    private var pageViolations: [String] = []
     private var isOver = false
     private var faultsEndAt = 0
     /// A source of its own leaves the faults of each seed as they are.
@@ -72,6 +74,7 @@ final class Storm {
         let proxy = try world.startProxy()
         self.proxy = proxy
         watchJudge = WatchJudge(world, proxy)
+        page = ModelPage(of: proxy, in: world)
         departureJudge = DepartureJudge(world, proxy)
         holdJudge = HoldJudge(holdMilliseconds: world.judge.holdMilliseconds, world.judge.exceptions, now: world.timeline.now)
         if world.flags["writes-confirm"] == "replicas" {
@@ -95,11 +98,16 @@ final class Storm {
             guard let self else { return false }
             return departureJudge.isMasterSlow && timeline.now - holdJudge.servedAt >= 2000
         }
-        clients = (0..<Self.clientCount).map(newClient)
+        world.judge.isHoldOver = { [weak self] in self.map { $0.holdJudge.mayRefuse(at: $0.timeline.now) } ?? false }
+        page.wasCutOff = { [weak self] in
+            guard let self, !self.world.judge.mayEndWebSubscription() else { return }
+            pageViolations.append("at \(timeline.now) the page's subscription is ended within the hold")
+        }
+        clients = Self.ways.indices.map(newClient)
     }
 
     private func newClient(_ index: Int) -> ModelClient {
-        let drawn = ClientHabits(drawnBy: &timeline.random, timesOut: index >= Self.patientClientCount)
+        let drawn = ClientHabits(Self.ways[index], drawnBy: &timeline.random, timesOut: index >= Self.patientClientCount)
         let client = world.client(of: proxy, habits: index < Self.plainClientCount ? ClientHabits() : drawn)
         timeline.note("client\(client.number) connects: \(client.habits)")
         return client
@@ -132,7 +140,7 @@ final class Storm {
         let failure = awaitRecovery()
         world.judge.suspectsLeft = VirtualProxy.workerCount * (proxy.pool.context.routes.term - 1)
         var violations = watchJudge.violations + world.judge.verdict(on: world.clients)
-        violations += holdJudge.violations
+        violations += holdJudge.violations + pageViolations
         violations += departureJudge.violations
         violations += survivalJudge?.verdict(faultCount: faults.map(\.weight).reduce(0, +)) ?? []
         return violations + (failure.map { [$0] } ?? [])
@@ -171,7 +179,15 @@ final class Storm {
         let values = last.map { $0.write() }
         _ = timeline.run(atMost: Self.recoveryMilliseconds) { last.allSatisfy { $0.unansweredCount == 0 } }
         let isStored = values.allSatisfy { world.rightMaster?.data.lists["list"]?.contains($0) == true }
-        return isStored ? nil : "all is healthy, but a write has not reached the right master"
+        guard isStored else { return "all is healthy, but a write has not reached the right master" }
+        return isPageHearing() ? nil : "all is healthy, but the page does not get a message exactly once"
+    }
+
+    private func isPageHearing() -> Bool {
+        guard timeline.run(atMost: Self.recoveryMilliseconds, until: { page.isListening }) else { return false }
+        PlainClient(of: proxy, in: world).call("PUBLISH", ModelPage.channel, "healed")
+        timeline.run(for: 50)
+        return page.count(of: "healed") == 1
     }
 
     /// Returns whether the storm's own faults explain a group that needs an operator. Mastergate must never leave one behind.

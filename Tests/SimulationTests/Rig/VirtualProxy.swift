@@ -21,6 +21,8 @@ final class VirtualProxy: ModelListener {
     let control: ControlPlane
     private let system: VirtualSystem
     private let workers: [Worker]
+    /// The port for which the next connection is meant.
+    var nextFront = Front.resp
     private(set) var acceptedCount = 0
     /// The connections from its own machine.
     private(set) var localCount = 0
@@ -71,12 +73,13 @@ final class VirtualProxy: ModelListener {
     func accept(_ end: WireEnd) {
         let index = acceptedCount % workers.count
         acceptedCount += 1
+        let front = exchange(&nextFront, with: .resp)
         if end.peer?.host === host { localCount += 1 }
         let peer = SocketAddress(end.peer?.host.addresses[0] ?? host.addresses[0], port: 50_000)
         system.turn(of: threads[index + 1].loop) { [self] in
             let descriptor = (system.arriving.keys.min() ?? 0) - 1
             system.arriving[descriptor] = end
-            workers[index].serve(AcceptedSocket(descriptor: descriptor, peer: peer), .resp, service: 0)
+            workers[index].serve(AcceptedSocket(descriptor: descriptor, peer: peer), front, service: 0)
         }
     }
 

@@ -1,4 +1,5 @@
 import Bytes
+import Observability
 
 @testable import EventLoop
 
@@ -97,12 +98,15 @@ final class World {
 
     /// Returns a new client on the proxy's own machine.
     func client(of proxy: VirtualProxy, habits: ClientHabits = ClientHabits()) -> ModelClient {
-        let client = ModelClient(number: clients.count, habits, connect(to: proxy), timeline, judge)
+        let client = ModelClient(number: clients.count, habits, connect(to: proxy, front: habits.way == .resp ? .resp : .http), timeline, judge)
         clients.append(client)
         return client
     }
 
-    func connect(to proxy: VirtualProxy) -> WireEnd {
+    func connect(to proxy: VirtualProxy) -> WireEnd { connect(to: proxy, front: .resp) }
+
+    func connect(to proxy: VirtualProxy, front: Front) -> WireEnd {
+        proxy.nextFront = front
         connectionCount += 1
         guard case .connected(let end) = network.connect(from: proxy.host, to: SocketAddress(proxy.host.addresses[0], port: proxy.port)) else {
             preconditionFailure("Cannot connect to the proxy")

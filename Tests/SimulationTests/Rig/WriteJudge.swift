@@ -32,6 +32,7 @@ final class WriteJudge {
     var timesAfterHold: Set<Int> = []
     /// Whether the proxy's master has a process, but has served nothing for 2 s.
     var isMasterSilent: () -> Bool = { false }
+    var isHoldOver: () -> Bool = { false }
     var oldestUnansweredAt: () -> Int? = { nil }
     /// How many commands may still go without a second try.
     var suspectsLeft = 0
@@ -95,7 +96,11 @@ final class WriteJudge {
         return values
     }
 
+    /// Returns whether the proxy may end a subscription over HTTP now, which tells its client that it may miss messages.
+    func mayEndWebSubscription() -> Bool { isHoldOver() || exceptions.grant(.lateSubscriber, if: isMasterSilent()) }
+
     func proxyClosed(_ client: ModelClient) {
+        guard client.habits.state != .webSubscription || !mayEndWebSubscription() else { return }
         guard !exceptions.grant(.lateSubscriber, if: client.habits.state == .subscription && isMasterSilent()) else { return }
         let awaited = client.unanswered.first.map { "\($0.words), sent at \($0.sentAt)" } ?? "nothing"
         violations.append("at \(timeline.now) client\(client.number) is disconnected while it awaits \(awaited)")
@@ -177,14 +182,15 @@ final class WriteJudge {
         let ran = Set(command.values.map(runCount(of:)))
         let code = reply.errorCode
         counts[code ?? (reply == .null ? "null EXEC" : "success"), default: 0] += 1
-        switch (command.kind, code) {
+        let isRefusedAsOne = command.kind == .webTransaction && code == "NOMASTER"
+        switch (command.kind == .webTransaction ? (isRefusedAsOne ? .write : .exec) : command.kind, code) {
         case (.write, "NOREPLICAS") where confirmingMaster != nil, (.exec, "NOREPLICAS") where confirmingMaster != nil,
             (.exec, nil) where reply == .null, (.exec, "EXECABORT"), (.write, "NOMASTER"), (.write, "BUSY"), (.discard, nil):
             return ran == [0] ? nil : "so nothing of it may have run"
         case (.write, nil), (.exec, nil): return ran == [1] ? nil : "so all of it must have run once"
         case (.write, "UNKNOWN"), (.exec, "UNKNOWN"): return ran.count == 1 ? nil : "and ran in part"
         case (.setup, "UNKNOWN"), (.read, "UNKNOWN"), (.watch, "UNKNOWN"), (.unwatch, "UNKNOWN"):
-            let wasRetried = command.kind == .read && sendCounts[command.words[1][...], default: 0] > 1
+            let wasRetried = command.kind == .read && command.words.contains { $0.hasPrefix("read-") && sendCounts[$0[...], default: 0] > 1 }
             let isOld = command.answeredAt - command.oldestSentAt >= holdMilliseconds
             if exceptions.grant(.readLostTwice, if: wasRetried) || exceptions.grant(.oldRead, if: isOld) {
                 return nil
