@@ -58,6 +58,8 @@ struct OwnLinkState: ~Copyable {
     private(set) var hasSilentBlockingCommand: Bool = false
     /// Something was sent that may have changed the connection's state, so no other client may use the link after this one.
     var isSpent: Bool = false
+    /// Whether nothing but plain reads was sent.
+    private(set) var hasOnlyRead: Bool = true
     /// Whether any reply was an error.
     var hasError: Bool = false
     private(set) var hasSent: (script: Bool, transaction: Bool, watchAfterScript: Bool) = (false, false, false)
@@ -139,7 +141,8 @@ struct OwnLinkState: ~Copyable {
     }
 
     /// Notes `count` more plain reads and writes behind one whose reply is awaited.
-    mutating func expectPlain(_ count: Int) {
+    mutating func expectPlain(_ count: Int, reads: Int) {
+        hasOnlyRead = hasOnlyRead && reads == count
         queuedCount &+= count
         awaited.appendPlain(count)
     }
@@ -161,6 +164,7 @@ struct OwnLinkState: ~Copyable {
     /// Notes what holds whatever Redis answers.
     private mutating func noteTraces(of kind: CommandKind) {
         isSpent = isSpent || !kind.leavesLinkClean
+        hasOnlyRead = hasOnlyRead && kind == .read
         queuedCount &+= 1
         switch kind {
         case .multi:

@@ -9,6 +9,7 @@ public struct Pin {
     // MARK: Requests in flight
 
     public var awaitedCount: Int { record.link.awaited.count }
+    public var hasOnlyRead: Bool { record.link.hasOnlyRead }
     public var isBlocking: Bool { record.link.awaited.blockingCount > 0 }
     /// Whether the awaited replies may stand behind a blocking command that gets none.
     public var mayBlockSilently: Bool { record.link.hasSilentBlockingCommand && awaitedCount > 0 }

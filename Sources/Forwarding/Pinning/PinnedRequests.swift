@@ -82,7 +82,7 @@ struct PinnedRequests {
         if keeps {
             record.link.sent.keep(bytes.extracting(start..<end))
         }
-        record.link.expectPlain(count)
+        record.link.expectPlain(count, reads: reads)
         rules.tally.sentRun(count, reads: reads)
         return end
     }

@@ -97,7 +97,9 @@ final class OwnLink: UpstreamLinkOwner {
         guard let link, let pin else { return }
         assert(link.carried.database == client.session.state.database || pin.awaitsLogin, "A request would run in another database")
         context.watchedKeys?.sent(bytes.bindMemory(to: UInt8.self).span, .shared) { key, _ in touched.insert(key) }
-        context.writes.sent(bytes, of: client.owner, to: pool)
+        if !pin.hasOnlyRead {
+            context.writes.sent(bytes, of: client.owner, to: pool)
+        }
         count(bytes)
         if atOnce {
             link.sendNow(bytes)
