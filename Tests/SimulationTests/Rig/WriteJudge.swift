@@ -62,13 +62,18 @@ final class WriteJudge {
 
     func proxySent(on wire: SocketWire, _ bytes: [UInt8]) {
         guard wire.remote.port == ModelRedis.usualPort else { return replyIsSent(wire) }
-        // Only values and transactions matter, and the watch's questions would take most of the time.
-        guard wire.queuedValues != nil || bytes.contains(where: { $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: "M") }) else { return }
+        // Only values, transactions and the ERROR of CLIENT UNBLOCK matter, and the watch's questions would take most of the time.
+        let endsWait = bytes.suffix(7).elementsEqual("ERROR\r\n".utf8)
+        guard endsWait || wire.queuedValues != nil || bytes.contains(where: { $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: "M") }) else { return }
         let words = String(decoding: bytes, as: UTF8.self).split(separator: "\r\n")
         for word in words { sendCounts[word, default: 0] += 1 }
         for value in committedValues(in: words, on: wire) {
             timeline.note("the proxy sends \(value) to \(wire.remote)")
             writeIsCommitted(value)
+        }
+        // Such a link outlasts the fence for a moment, to learn whether the command has taken anything. It counts again with its next write.
+        if endsWait || words.contains("BLPOP") || words.contains("XREAD") {
+            writingLinks.removeAll { $0.wire === wire }
         }
         guard words.contains("RPUSH") else { return }
         writeIsSent(wire)
