@@ -88,7 +88,10 @@ final class Storm {
             }
         }
         world.judge.replyArrived = { [weak self] reply, command in
-            self?.holdJudge.replyArrived(reply, to: command)
+            // A WebSocket reads on after its close frame, and so sees the refusal by which its waiting write is dropped.
+            if self?.world.clients[command.clientNumber].isOpen ?? false || reply.errorCode != "NOREPLICAS" {
+                self?.holdJudge.replyArrived(reply, to: command)
+            }
             if let self, holdJudge.isHoldOver(at: command.answeredAt) {
                 self.world.judge.timesAfterHold.insert(command.answeredAt)
             }
