@@ -12,7 +12,7 @@
 # make deb          a Debian package of it, .build/debian/mastergate_….deb (PROGRAM=/path/to/mastergate packs that one); make check-deb installs,
 #                   runs, upgrades and purges it in a Debian of its own (root)
 # make image        the container image, by docker or podman (IMAGE=name:tag)
-# make bench        time and allocations of the hot paths, allocations and instructions of the running program, then a table beside other proxies (FILTER=scan, BENCH=--quick)
+# make bench        time and allocations of the hot paths, allocations and instructions of the running program, then tables beside other proxies (FILTER=scan, BENCH=--quick)
 # make allocations  the first part of that
 # make instructions instructions for each request, by valgrind; fails if a count is 5 % above the recorded one (INSTRUCTIONS=--record, PROGRAM)
 # make round-trips  a table of round trips and connections at Redis, beside those of a direct client (PROGRAM=/path/to/mastergate measures that one)
@@ -205,6 +205,7 @@ bench: dependencies benchmarks
 	[ -n '$(FILTER)' ] || python3 Tests/Tools/allocations.py || status=$$?; \
 	[ -n '$(FILTER)' ] || $(MAKE) instructions || status=$$?; \
 	[ -n '$(FILTER)' ] || python3 Tests/Tools/end-to-end.py $(BENCH) || status=$$?; \
+	[ -n '$(FILTER)' ] || python3 Tests/Tools/heavy-loads.py || status=$$?; \
 	exit $$status
 
 instructions: dependencies $(BUILT)

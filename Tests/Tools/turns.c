@@ -1,7 +1,8 @@
 // The load of turns.py: sends the request on standard input to several proxies in short turns.
 //
-//     turns CLIENTS DEPTH ROUNDS keep|close PORT:PID...
+//     turns CLIENTS DEPTH ROUNDS keep|close PORT:PID[:PID]...
 //
+// The CPU time of a second process, such as Redis, is added to the proxy's.
 // Prints one line for each turn: the proxy's index, requests, and in nanoseconds its CPU time, the time passed and the 99th percentile of latency.
 // Each __rand_int__ in the request becomes a number below 20,000. All replies of one proxy must have the same length.
 #define _GNU_SOURCE
@@ -18,10 +19,10 @@
 enum { PROXIES_MAX = 16, CLIENTS_MAX = 1000, KEYS = 20000, KEY_DIGITS = 12, PLACES_MAX = 4096, TURN_NANOSECONDS = 25000000 };
 
 struct client { int socket; long awaited, sent_at; };
-struct proxy { int port, poll; clockid_t clock; long reply_bytes; struct client clients[CLIENTS_MAX]; };
+struct proxy { int port, poll; clockid_t clock, second_clock; long reply_bytes; struct client clients[CLIENTS_MAX]; };
 
 static struct proxy proxies[PROXIES_MAX];
-static char request[1 << 16], reply[1 << 18], *places[PLACES_MAX];
+static char request[1 << 20], reply[1 << 18], *places[PLACES_MAX];
 static long latencies[1 << 16];
 static int request_bytes, place_count, client_count, depth, closes;
 
@@ -30,6 +31,8 @@ static long now(clockid_t clock) {
     if (clock_gettime(clock, &time)) err(1, "a proxy has ended");
     return time.tv_sec * 1000000000L + time.tv_nsec;
 }
+
+static long cpu_time(struct proxy *proxy) { return now(proxy->clock) + (proxy->second_clock ? now(proxy->second_clock) : 0); }
 
 static void open_client(struct proxy *proxy, struct client *client) {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(proxy->port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
@@ -55,8 +58,9 @@ static long receive(struct proxy *proxy, struct client *client) {
 }
 
 static void prepare(struct proxy *proxy, const char *name) {
-    int process;
-    if (sscanf(name, "%d:%d", &proxy->port, &process) != 2 || clock_getcpuclockid(process, &proxy->clock)) errx(1, "%s is not PORT:PID", name);
+    int process, second = 0;
+    if (sscanf(name, "%d:%d:%d", &proxy->port, &process, &second) < 2 || clock_getcpuclockid(process, &proxy->clock)) errx(1, "%s is not PORT:PID", name);
+    if (second && clock_getcpuclockid(second, &proxy->second_clock)) errx(1, "there is no process %d", second);
     proxy->poll = epoll_create1(0);
     for (int index = 0; index < client_count; index++) open_client(proxy, &proxy->clients[index]);
     send_request(proxy, proxy->clients);
@@ -70,7 +74,7 @@ static void prepare(struct proxy *proxy, const char *name) {
 static int ascending(const void *one, const void *other) { return (*(long *)one > *(long *)other) - (*(long *)one < *(long *)other); }
 
 static void turn(struct proxy *proxy) {
-    long began = now(CLOCK_MONOTONIC), cpu = now(proxy->clock), answered = 0;
+    long began = now(CLOCK_MONOTONIC), cpu = cpu_time(proxy), answered = 0;
     size_t timed = 0;
     for (int index = 0; index < client_count; index++) send_request(proxy, &proxy->clients[index]);
     for (int busy = client_count; busy > 0;) {
@@ -95,7 +99,7 @@ static void turn(struct proxy *proxy) {
     long passed = now(CLOCK_MONOTONIC) - began;
     // The kernel adds up a thread's time when it goes to sleep.
     usleep(500);
-    cpu = now(proxy->clock) - cpu;
+    cpu = cpu_time(proxy) - cpu;
     qsort(latencies, timed, sizeof *latencies, ascending);
     printf("%d %ld %ld %ld %ld\n", (int)(proxy - proxies), answered, cpu, passed, latencies[timed * 99 / 100]);
 }
