@@ -41,7 +41,7 @@
 # make containers   the image and compose.yaml, really built and started by podman, and mistreated (root, micromamba)
 # make status-page  the status page in Chromium and the metrics by promtool, before, during and after a failover under load
 # make browser      web pages of other origins in Chromium, which try to read, write, script, frame and rebind; then one that speaks
-#                   to the gateway as the JavaScript SDK of Upstash does (needs chromium)
+#                   to the gateway as the JavaScript SDK of Upstash does; then the manual's pages through an outage (needs chromium)
 # make settings-page   writes the manual's list of all settings
 # make guides       every command in README.md and the guides, run as it is written; links, and words that the program says (root, or user namespaces)
 # make conformance  Redis's own test suite through Mastergate (CONFORMANCE='--single unit/type/list', THREADS=4; REDIS_SERVER and REDIS_SUITE for another server)
@@ -283,6 +283,7 @@ browser: dependencies build
 	@$(call require,chromium,chromium)
 	python3 Tests/Tools/browser.py
 	python3 Tests/Tools/browser-upstash.py
+	python3 Tests/Tools/browser-outage.py
 
 SETTINGS_PAGE = Sources/mastergate/Documentation.docc/AllSettings.md
 
