@@ -113,6 +113,16 @@ def test_short_connections_of_users_reuse_links_and_keep_their_own_rights(cell):
 
 
 @promise(CALM, [RESP2])
+def test_malformed_login_gives_no_rights(cell):
+    gate = cell.relayed_gate()
+    for options in (["SETNAME", "two words"], ["NOSUCH"], ["SETNAME"]):
+        for hello in ([*options, "AUTH", *READER], ["AUTH", *READER, *options]):
+            reader = cell.connect(gate, login=READER)
+            expect(is_error(reader.call("HELLO", 2, *hello), "ERR"), f"HELLO with {options} is accepted")
+            expect(is_error(reader.call("SET", cell.key(), 1), "NOPERM"), f"HELLO with {options} has given a right")
+
+
+@promise(CALM, [RESP2])
 def test_client_that_leaves_after_a_large_reply_costs_no_link(cell):
     gate = cell.relayed_gate()
     cell.connect(gate).must("SET", cell.key(), "x" * 600 * KILOBYTE)

@@ -67,7 +67,9 @@ struct ClientRequest {
     var isLogin: Bool {
         guard kind == .hello else { return kind == .auth && (2...3).contains(argumentCount) }
         let hello = HelloRequest(arguments)
-        return hello.password != nil && hello.options.allSatisfy { CommandWord.isPlain($0.span) }
+        // After any other HELLO, an error does not tell whether the user has changed.
+        let hasOnlyLoginAndName: Bool = argumentCount == (hello.name == nil ? 5 : 7) && hello.name.map { LocalReply.isName($0) } ?? true
+        return hello.password != nil && hasOnlyLoginAndName && hello.options.allSatisfy { CommandWord.isPlain($0.span) }
     }
 
     /// Whether it is a blank line.

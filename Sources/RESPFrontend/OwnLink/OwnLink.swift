@@ -246,6 +246,8 @@ final class OwnLink: UpstreamLinkOwner {
             keepOrGiveBack(link)
         } else {
             if pin.awaitedCount == 0 {
+                let hasRightsOfProxy = link.carried.identity == 0 && client.session.state.identity > 0
+                guard !hasRightsOfProxy else { return client.close(.stateLost) }
                 completeState(of: link)
             }
             guard client.hasPendingRequests else { return }
