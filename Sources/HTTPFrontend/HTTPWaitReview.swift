@@ -44,7 +44,9 @@ struct HTTPWaitReview {
         let work = client.unfinished
         guard work?.memorySince == nil else { return false }
         let isLasting = work?.stream != nil || work?.webSocket != nil || client.isBlocked
-        guard isLasting || client.dispatcher.wait == .link || work?.departureCheck != nil else { return client.inputCount == 0 || client.hasRoom }
+        guard isLasting || client.dispatcher.wait == .link || work?.departureCheck != nil else {
+            return client.inputCount < MemoryBounds.smallBytes || client.hasRoom
+        }
         return client.inputCount <= inputBytesMax
     }
 
@@ -71,7 +73,9 @@ struct HTTPWaitReview {
         if socket.unsentBytes > 0, client.http2 != nil || socket.takeProgress() {
             client.noteActivity()
         }
-        if !socket.isReadingWanted, !client.hasEnded, client.http2 == nil, wait.lacksMaster {
+        // A close frame can stand in input that has been read, but not parsed.
+        let mayHideEnd = !socket.isReadingWanted || client.webSocket != nil && client.inputCount > 0
+        if mayHideEnd, !client.hasEnded, client.http2 == nil, wait.lacksMaster {
             client.begunWork.departureCheck = DepartureCheck()
         }
         if !client.inFlight.isEmpty {

@@ -63,7 +63,7 @@ import Testing
         }
     }
 
-    @Test("nothing runs for a WebSocket that has left in a hold, however much it has sent", arguments: [0, 300], [false, true])
+    @Test("nothing runs for a WebSocket that has left in a hold, however much it has sent", arguments: [0, 100, 300], [false, true])
     func departure(kilobytes: Int, sendsCloseFrame: Bool) throws {
         try play(seed: 1, { $0.flags["redis-link-buffer"] = "64kb" }) { scene in
             pause(scene, for: 1500)
@@ -75,6 +75,21 @@ import Testing
             if sendsCloseFrame { socket.way.sayGoodbye() } else { socket.way.end.close() }
             scene.world.timeline.run(for: 3000)
             #expect(scene.world.servers[0].count(of: "first") == 0 && socket.way.end.isClosed)
+        }
+    }
+
+    @Test("a request that waits for earlier ones is dropped when its client resets the connection") func resetBehindRequests() throws {
+        try play { scene in
+            let client = Client(HTTPWay.init, scene, sending: [["LLEN", "k"]])
+            scene.world.timeline.run(for: 100)
+            scene.world.servers[0].process.freeze(for: 400)
+            for value in ["first", "second", "third"] {
+                client.way.send(commands: [["MULTI"], ["RPUSH", "k", value], ["EXEC"]])
+                scene.world.timeline.run(for: 10)
+            }
+            client.way.end.abort()
+            scene.world.timeline.run(for: 2000)
+            #expect(scene.world.servers[0].count(of: "second") == 0)
         }
     }
 
