@@ -369,7 +369,13 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         guard let link else { return }
         self.link = nil
         if hasScripts, session.hasError { link.mayOweReplies = true }
-        if session.isBetweenReplies, link.isReady { pool.idle.takeBack(link) } else { link.release() }
+        if session.isBetweenReplies, link.isReady {
+            pool.idle.takeBack(link)
+        } else if session.awaitsOnlyBlockingCommand {
+            link.releaseAnswered()
+        } else {
+            link.release()
+        }
     }
 
     /// Applies `redis.command_timeout`. A script or a paused write that holds up nobody may take longer while the master answers the watch.
