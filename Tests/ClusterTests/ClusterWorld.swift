@@ -106,6 +106,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     func recovery(ofPool pool: Int?) -> RecoveryPolicy { RecoveryPolicy(holdMilliseconds: Self.holdMilliseconds) }
     func isLoading(_ node: Int) -> Bool { false }
     func isServing(_ node: Int) -> Bool { cluster.isAlive[node] }
+    let awaitsSlowReader = false
 
     func canSend(to node: Int) -> Bool {
         if let place = links.firstIndex(where: { $0.node == node }) {

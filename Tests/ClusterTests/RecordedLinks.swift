@@ -45,6 +45,7 @@ final class RecordedLinks: ClusterLinks, AnswersAsBytes {
     func recovery(ofPool pool: Int?) -> RecoveryPolicy { RecoveryPolicy(holdMilliseconds: 1000) }
     func isLoading(_ node: Int) -> Bool { false }
     func isServing(_ node: Int) -> Bool { true }
+    var awaitsSlowReader = false
     func linkNumber(of node: Int) -> Int { 1 }
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: Int) { sent[node, default: ""] += String(decoding: requests, as: UTF8.self) }
     func answer(_ bytes: UnsafeRawBufferPointer) { answers += String(decoding: bytes, as: UTF8.self) }

@@ -12,6 +12,16 @@ import Testing
         ClusterMap(owners: (0..<HashSlot.count).map { $0 < 8192 ? first : second }, addresses: ["h:0": 0, "h:1": 1, "h:2": 2])
     }
 
+    @Test("the hold does not run while the client reads earlier replies") func slowReader() {
+        let session = ClusterSession(links, links, map(0, 1))
+        (links.closed, links.awaitsSlowReader) = ([1], true)
+        session.submit(CommandWriter.encode("INCR", "a"), now: 1)
+        session.pump(now: 5000)
+        (links.closed, links.awaitsSlowReader) = ([], false)
+        session.pump(now: 5010)
+        #expect(links.answers == "" && links.sent[1] != nil)
+    }
+
     @Test("a redirected one goes to the owner of its slot", arguments: ["MOVED", "ASK"]) func redirected(word: String) {
         let (session, request) = (ClusterSession(links, links, map(0, 1)), CommandWriter.encode("INCR", "a"))
         let error = Array("-\(word) 15495 h:0\r\n".utf8)

@@ -12,6 +12,8 @@ public protocol ClusterLinks: AnyObject {
     func refusal(by node: ClusterMap.Node) -> [UInt8]?
     /// Returns whether `node` is there, as far as is known.
     func isServing(_ node: ClusterMap.Node) -> Bool
+    /// Whether replies stay at a node until a client has read earlier ones.
+    var awaitsSlowReader: Bool { get }
     /// Returns the policy for requests to `pool`, or to any for nil.
     func recovery(ofPool pool: Int?) -> RecoveryPolicy
     /// Returns whether the outage of the master `node` has outlasted the hold.

@@ -50,6 +50,7 @@ extension ClusterSession {
         transactions.proceed()
         if pending.timedCount > 0 { checkTimes() }
         guard !waiting.isEmpty else { return flush() }
+        let awaitsSlowReader = links.awaitsSlowReader
         let (all, bytes) = (waiting, waitingBytes)
         waiting = []
         waitingBytes = bytes
@@ -57,7 +58,7 @@ extension ClusterSession {
         // The time for finding a master does not run for a request that waits for replies, nor for those behind a part of a transaction.
         var excused: Set<Int> = []
         for var request in all {
-            if awaitsReplies(request) || excused.contains(request.slot) { request.since = now }
+            if awaitsSlowReader || awaitsReplies(request) || excused.contains(request.slot) { request.since = now }
             let isBlocked = request.isForAll ? !waiting.isEmpty : blocked.contains(request.slot) || blocked.contains(Int.max)
             guard isBlocked || !start(request) else {
                 waitingBytes -= request.request.count
