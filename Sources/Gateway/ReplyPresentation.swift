@@ -40,6 +40,7 @@ public struct ReplyPresentation: Equatable {
 
     /// The response that the reply is a part of; nil if it is a response of its own.
     public var batch: BatchAnswer? { options?.values.batch }
+    public var isWriteOfBatch: Bool { !framing.isRead && batch != nil }
 
     /// The Redis user that runs the command; nil for the proxy's own.
     public var redisUser: RedisUser? { options?.values.redisUser }

@@ -60,6 +60,7 @@ struct BatchRunner {
         default: break
         }
         client.unfinished?.blocked = nil
+        shown = shown.reading(run.requests.dropFirst().dropLast().allSatisfy { $0.kind == .read })
         shown.belong(to: batch.answer)
         switch answer {
         case .routed(let router): router.submit(requests.span, run)

@@ -506,13 +506,13 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func noteUnsent() {
         let owed = owedBytes
         guard socket != nil, !dispatcher.isDedicated || unfinished?.replies?.takesResults == true, !inFlight.isEmpty,
-            !dispatcher.readsReplies(for: owner, at: pool, unreadBytes: owed)
+            !waiting.readsReplies(unreadBytes: owed)
         else { return }
         dispatcher.clientIsSlow(owner, at: pool, isOverLimit: owed > context.outputLimitBytes)
     }
 
     func resumeReplies() {
-        guard dispatcher.readsReplies(for: owner, at: pool, unreadBytes: owedBytes) else { return }
+        guard waiting.readsReplies(unreadBytes: owedBytes) else { return }
         dispatcher.clientDrained(owner, at: pool)
     }
 

@@ -50,6 +50,13 @@ struct HTTPWaitReview {
         return client.inputCount <= inputBytesMax
     }
 
+    func readsReplies(unreadBytes: Int) -> Bool {
+        guard unreadBytes > context.comfortableOutputBytes else { return true }
+        // A failover without a hold cuts the link at once, and the results of writes would be lost with it.
+        let isUrgent = !context.memory.isShort && client.inFlight.first?.isWriteOfBatch ?? false
+        return client.dispatcher.readsReplies(for: client.owner, at: client.pool, unreadBytes: unreadBytes, isUrgent: isUrgent)
+    }
+
     var inputBytesMax: Int {
         guard !context.memory.isShort else { return MemoryBounds.smallBytes }
         return max(client.pool.settings.redis.linkBufferBytes, client.unfinished?.departureCheck?.inputBytesMax ?? 0)

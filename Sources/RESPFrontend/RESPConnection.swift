@@ -173,7 +173,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Whether links go on reading the client's replies.
     var takesReplies: Bool {
         guard let socket, socket.unsentBytes > context.comfortableOutputBytes else { return true }
-        return dispatcher.readsReplies(for: owner, at: pool, unreadBytes: socket.unsentBytes, mayBeWriting: !socket.isReadingWanted)
+        return dispatcher.readsReplies(for: owner, at: pool, unreadBytes: socket.unsentBytes, isUrgent: !socket.isReadingWanted)
     }
 
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {

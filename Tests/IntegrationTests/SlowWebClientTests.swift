@@ -44,16 +44,19 @@ extension RealServers {
             try Patience.wait("the client to be disconnected") { proxy.log.contains("http.idle_timeout") }
         }
 
-        @Test("the results of a transaction leave the master in a pause, although their client does not read") func results() throws {
+        @Test("unread results of a transaction leave the master in a pause, and those of writes at once", arguments: ["GET", "GETEX"])
+        func results(of command: String) throws {
             let patient = try redis.mastergate(["--threads", "1"])
             let direct = try redis.client()
             try direct.command("SET", "job", String(repeating: "x", count: 100_000))
-            let body = "[" + Array(repeating: #"["GET","job"]"#, count: 300).joined(separator: ",") + "]"
+            let body = "[" + Array(repeating: #"["\#(command)","job"]"#, count: 300).joined(separator: ",") + "]"
             let stream = try RESPClient(port: patient.httpPort).stream
             try stream.write(Array("POST /multi-exec HTTP/1.1\r\nHost: localhost\r\nContent-Length: \(body.utf8.count)\r\n\r\n\(body)".utf8))
             try patient.awaitUnreadReplies()
             let admin = try RESPClient(port: patient.adminPort).stream
-            try admin.write(Array("PUT /pause HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n".utf8))
+            if command == "GET" {
+                try admin.write(Array("PUT /pause HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\n\r\n".utf8))
+            }
             try Patience.wait("Redis to have sent all results") {
                 let links = try direct.command("CLIENT", "LIST").text?.split(whereSeparator: \.isNewline) ?? []
                 return links.allSatisfy { $0.contains(" oll=0 ") }

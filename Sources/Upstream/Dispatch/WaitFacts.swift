@@ -37,13 +37,13 @@ extension Dispatcher {
 
     /// Returns whether links go on reading the replies of a client that has `unreadBytes` waiting.
     ///
-    /// - Parameter mayBeWriting: whether the client may be stuck in a write, because its input is not read.
-    public func readsReplies(for owner: RequestLedger.Owner, at pool: UpstreamPool, unreadBytes: Int, mayBeWriting: Bool = false) -> Bool {
+    /// - Parameter isUrgent: whether the client may be stuck in a write because its input is not read, or the replies cannot be had again.
+    public func readsReplies(for owner: RequestLedger.Owner, at pool: UpstreamPool, unreadBytes: Int, isUrgent: Bool = false) -> Bool {
         guard unreadBytes > pool.context.comfortableOutputBytes else { return true }
         guard unreadBytes <= pool.context.outputLimitBytes else { return false }
         // Replies that stay at a held master may be lost with their link.
         let busy = link?.link.map { [$0] } ?? pool.context.routers[owner]?.links.busyLinks ?? []
-        return mayBeWriting || !pool.awaited.hasRoute || busy.contains { !$0.pool.hasRoute || !($0.pool.clusterPool ?? $0.pool).hasRoute }
+        return isUrgent || !pool.awaited.hasRoute || busy.contains { !$0.pool.hasRoute || !($0.pool.clusterPool ?? $0.pool).hasRoute }
     }
 
     /// Applies `redis.command_timeout` to the links that only this client uses. The pool does so for the shared ones.
