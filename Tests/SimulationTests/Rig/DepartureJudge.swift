@@ -49,8 +49,10 @@ final class DepartureJudge {
     private var now: Int { world.timeline.now }
 
     var isMasterSlow: Bool {
-        guard let master = world.servers.first(where: { $0.endpoint == proxy.master }), master.process.isAlive else { return false }
-        return !master.process.isRunning || master.isPaused || master.isBusy || master.host.side != proxy.host.side
+        guard let master = world.servers.first(where: { $0.endpoint == proxy.master }) else { return false }
+        // Behind a partition, a dead master is as silent as a living one.
+        guard master.host.side == proxy.host.side else { return true }
+        return master.process.isAlive && (!master.process.isRunning || master.isPaused || master.isBusy)
     }
 
     private func clientLeft(_ client: ModelClient, by closing: ModelClient.Closing) {
