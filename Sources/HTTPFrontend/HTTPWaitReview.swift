@@ -11,7 +11,8 @@ struct HTTPWaitReview {
 
     var wait: ClientWait {
         guard client.stream == nil else { return .listening }
-        let hasUnreadRequests = client.inputCount > 0 && !client.hasRoom || client.webSocket?.hasWaitingMessages ?? false
+        let readsLater = !client.hasRoom || client.unfinished.map { $0.isPostponed || $0.memorySince != nil } ?? false
+        let hasUnreadRequests = client.inputCount > 0 && readsLater || client.webSocket?.hasWaitingMessages ?? false
         let hasBacklog = client.hasBacklog || hasUnreadRequests || client.webSocket?.isChangingSubscriptions ?? false
         var facts = client.dispatcher.facts(
             of: client.owner, at: client.pool, inFlight: client.inFlight.count, hasBacklog: hasBacklog, silentMilliseconds: client.silentMilliseconds)

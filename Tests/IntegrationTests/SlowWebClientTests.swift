@@ -44,6 +44,16 @@ extension RealServers {
             try Patience.wait("the client to be disconnected") { proxy.log.contains("http.idle_timeout") }
         }
 
+        @Test("large requests that await a later turn run although their clients have closed") func postponedRequests() throws {
+            let body = "[" + Array(repeating: #"["INCR","a counter with a long name"]"#, count: 1000).joined(separator: ",") + "]"
+            for _ in 0..<15 {
+                let stream = try RESPClient(port: proxy.httpPort).stream
+                try stream.write(Array("POST /pipeline HTTP/1.1\r\nHost: localhost\r\nContent-Length: \(body.utf8.count)\r\n\r\n\(body)".utf8))
+            }
+            let direct = try redis.client()
+            try Patience.wait("all commands to have run") { try direct.command("GET", "a counter with a long name").text == "15000" }
+        }
+
         @Test("unread results of a transaction leave the master in a pause, and those of writes at once", arguments: ["GET", "GETEX"])
         func results(of command: String) throws {
             let patient = try redis.mastergate(["--threads", "1"])
