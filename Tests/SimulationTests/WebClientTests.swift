@@ -25,7 +25,9 @@ import Testing
     }
 
     @Test("a page hears again after an outage beyond the hold, while other requests get 503") func page() throws {
-        try play(seed: 1, { $0.flags["failover-hold"] = "1s" }) { scene in
+        try play {
+            $0.flags["failover-hold"] = "1s"
+        } _: { scene in
             let world = scene.world
             let page = ModelPage(of: scene.proxy, in: world)
             try #require(world.timeline.run(atMost: 1000) { page.isListening })
@@ -65,7 +67,9 @@ import Testing
 
     @Test("nothing runs for a WebSocket that has left in a hold, however much it has sent", arguments: [0, 100, 300], [false, true])
     func departure(kilobytes: Int, sendsCloseFrame: Bool) throws {
-        try play(seed: 1, { $0.flags["redis-link-buffer"] = "64kb" }) { scene in
+        try play {
+            $0.flags["redis-link-buffer"] = "64kb"
+        } _: { scene in
             pause(scene, for: 1500)
             let socket = Client(WebSocketWay.init, scene, sending: [["RPUSH", "k", "first"]])
             for _ in 0..<kilobytes {
@@ -74,6 +78,26 @@ import Testing
             }
             if sendsCloseFrame { socket.way.sayGoodbye() } else { socket.way.end.close() }
             scene.world.timeline.run(for: 3000)
+            #expect(scene.world.servers[0].count(of: "first") == 0 && socket.way.end.isClosed)
+        }
+    }
+
+    @Test("nor does anything run if a link finds the returning master before the watch does", arguments: [2000, 2130, 2270, 2400])
+    func departureBeforeReturn(afterMilliseconds outage: Int) throws {
+        try play {
+            $0.flags["redis-link-buffer"] = "64kb"
+        } _: { scene in
+            for server in scene.world.servers { server.crash() }
+            scene.world.timeline.run(for: 100)
+            let socket = Client(WebSocketWay.init, scene, sending: [["RPUSH", "k", "first"]])
+            for _ in 0..<300 {
+                socket.way.send(commands: [["LLEN", String(repeating: "x", count: 1000)]])
+                scene.world.timeline.run(for: 1)
+            }
+            socket.way.sayGoodbye()
+            scene.world.timeline.run(for: outage)
+            scene.world.servers[0].restart()
+            scene.world.timeline.run(for: 20_000)
             #expect(scene.world.servers[0].count(of: "first") == 0 && socket.way.end.isClosed)
         }
     }
@@ -121,7 +145,9 @@ import Testing
         "at a frozen master, each kind of request is answered after redis.command_timeout",
         arguments: [[["EVAL", "return", "0", "x"]], [["MULTI"], ["RPUSH", "k", "v"], ["EXEC"]], [["SUBSCRIBE", "news"]]])
     func frozenMaster(commands: [[String]]) throws {
-        try play(seed: 1, { $0.flags["redis-command-timeout"] = "20s" }) { scene in
+        try play {
+            $0.flags["redis-command-timeout"] = "20s"
+        } _: { scene in
             let client = Client(HTTPWay.init, scene, sending: [["LLEN", "k"]])
             scene.world.timeline.run(for: 100)
             for server in scene.world.servers { server.process.freeze(for: 60_000) }

@@ -20,7 +20,9 @@ extension Dispatcher {
         if hasBacklog {
             let server = pool.awaited
             let isLate = silentMilliseconds > server.pace.graceMilliseconds
-            let getsNoLink = server.lacksMaster || !server.isAnswering || isLate && wait != .none && server.links.areDenied
+            // A link can reach a returning master before the watch does.
+            let isGone = server.outage.isReportedGone && server.outage.isUnreachable
+            let getsNoLink = isGone || !server.isAnswering || isLate && wait != .none && server.links.areDenied
             // Replies that are on their way when a hold begins are still passed on.
             facts.isHeld = wait != .none ? getsNoLink : isLate && !server.hasRoute
         }
