@@ -42,7 +42,12 @@ package struct FailoverRecord: Sendable, Equatable {
     package internal(set) var switchedAfterMilliseconds: Int?
     /// What happened to links and commands in the meantime.
     package internal(set) var linksCut = 0
+    /// How often a client has begun to wait. A client that is refused begins again with its next command.
     package internal(set) var clientsHeld = 0
+    /// The same before the first refusal, up to which each client counts once.
+    var clientsHeldBeforeFailures: Int = 0
+    /// Time from the first sign until commands were seen to be refused; nil if none were.
+    var failingAfterMilliseconds: Int?
     package internal(set) var requestsRunAgain = 0
     /// The heading. If the master stayed, for example after a pause of the process, it was an interruption and not a failover.
     package var title: String { "\(newMaster == nil ? "Interruption" : "Failover") \(number)" + (slots.map { " of slots \($0)" } ?? "") }
@@ -68,7 +73,11 @@ package struct FailoverRecord: Sendable, Equatable {
     }
 
     /// All entries in one line: `0 ms sentinel 127.0.0.1:26379: +sdown …; …`.
-    package var story: String {
+    package var story: String { Self.story(of: entries) }
+    /// The same with only the first sign and the decisions of this process.
+    package var shortStory: String { Self.story(of: entries.prefix(1) + entries.dropFirst().filter { $0.source == "mastergate" }) }
+
+    private static func story(of entries: [Entry]) -> String {
         entries.map { "\($0.milliseconds) ms \($0.source): \($0.text)" }.joined(separator: "; ")
     }
 }
@@ -96,6 +105,8 @@ package struct FailoverTimeline: Sendable {
     private var lastSignAt = 0
     private var switchedAt: Int?
     private var before = PoolCounters()
+    /// The refusals at the first sample of the record in progress. Earlier ones may belong to former trouble.
+    private var refusalsAtStart: Int?
     private var count = 0
 
     package init(recordsMax: Int = 16, entriesMax: Int = 200) {
@@ -113,6 +124,7 @@ package struct FailoverTimeline: Sendable {
             current?.oldMaster = master
             beganAt = now
             switchedAt = nil
+            refusalsAtStart = nil
         }
         lastSignAt = now
         note(text, from: source, now: now)
@@ -123,6 +135,23 @@ package struct FailoverTimeline: Sendable {
     package mutating func began(with counters: PoolCounters, slots: String? = nil) {
         before = counters
         current?.slots = slots
+    }
+
+    /// Whether the caller should pass the loops' counters to ``sampled(_:now:)`` from time to time.
+    package var awaitsFailures: Bool { current != nil && switchedAt == nil && current?.failingAfterMilliseconds == nil }
+
+    /// Returns whether commands have begun to fail since the last sample.
+    package mutating func sampled(_ counters: PoolCounters, now: Int) -> Bool {
+        guard awaitsFailures else { return false }
+        if counters.refusedNoMaster == before.refusedNoMaster {
+            current?.clientsHeldBeforeFailures = counters.clientsHeld - before.clientsHeld
+        }
+        let earlier: Int = refusalsAtStart ?? counters.refusedNoMaster
+        refusalsAtStart = earlier
+        guard counters.refusedNoMaster > earlier else { return false }
+        current?.failingAfterMilliseconds = now - beganAt
+        note("commands begin to fail", from: "mastergate", now: now)
+        return true
     }
 
     /// Notes that the master is still in trouble, without an entry.

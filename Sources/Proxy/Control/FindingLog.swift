@@ -2,7 +2,7 @@ import Diagnosis
 import Logging
 import Observability
 
-/// Logs each finding once when it has lasted, and once when it is gone. Only a cause is a warning, and has its fix.
+/// Logs each finding once when it has lasted, and once when it is gone. Only a cause has its fix. Causes and critical findings are warnings.
 struct FindingLog {
     private struct Subject: Hashable {
         let id: String
@@ -34,12 +34,13 @@ struct FindingLog {
 
     private static func write(_ finding: Finding, of group: FindingGroup, _ subject: Logger.Metadata, to log: Logger) {
         var metadata: Logger.Metadata = subject
+        let levelMin: Logger.Level = finding.severity == .critical ? .warning : .info
         if let cause = finding.cause {
             metadata["cause"] = "\(cause)"
-            return log.info("\(finding.problem)", metadata: metadata)
+            return log.log(level: levelMin, "\(finding.problem)", metadata: metadata)
         }
         metadata["cure"] = "\(finding.fix.text)"
         let warns: Bool = group.members.contains { $0.severity >= .warning && FindingKind(rawValue: $0.id)?.isLoggedAsEvent != true }
-        log.log(level: warns ? .warning : .info, "\(finding.problem)", metadata: metadata)
+        log.log(level: warns ? .warning : levelMin, "\(finding.problem)", metadata: metadata)
     }
 }

@@ -15,6 +15,8 @@ package final class FailoverRecorder {
     private var quietCounters: (before: PoolCounters, last: PoolCounters) = (PoolCounters(), PoolCounters())
     private var quietAt = 0
     private static let quietMilliseconds = 1000
+    private var sampledInTroubleAt: Int = 0
+    private static let troubleMilliseconds: Int = 500
     /// How long switches took, from the first sign to the decision.
     package private(set) var durations = DurationCounts()
     /// When the last switch began, in milliseconds since 1970.
@@ -100,6 +102,7 @@ package final class FailoverRecorder {
                 quietCounters = (quietCounters.last, counters)
             }
         }
+        lookForFailures(now: now)
         guard !isEnding, let shard = timelines.first(where: { $0.value.isOver(now: now) })?.key else { return }
         isEnding = true
         context.events.collectCounters(ofPool: context.pool) { [weak self] counters in
@@ -114,7 +117,19 @@ package final class FailoverRecorder {
         }
     }
 
+    private func lookForFailures(now: Int) {
+        guard timelines.values.contains(where: \.awaitsFailures), now - sampledInTroubleAt >= Self.troubleMilliseconds else { return }
+        sampledInTroubleAt = now
+        context.events.collectCounters(ofPool: context.pool) { [weak self] counters in
+            guard let self else { return }
+            let failing: [String] = timelines.keys.filter { self.timelines[$0]?.sampled(counters, now: now) ?? false }
+            guard !failing.isEmpty else { return }
+            context.log.warning("commands begin to fail, because no master has come within failover.hold", metadata: ["master": "\(masterName)"])
+        }
+    }
+
     private func log(_ record: FailoverRecord) {
+        let story: String = context.log.logLevel <= .debug ? record.story : record.shortStory
         let lead: Logger.Metadata = record.lead.map { ["leader": "\($0.leader)", "not_led_because": "\($0.reason ?? "none")"] } ?? [:]
         context.log.notice(
             record.newMaster == nil ? "the master was in trouble and stayed" : "failover",
@@ -123,7 +138,7 @@ package final class FailoverRecorder {
                 "new": "\(record.newMaster ?? "none")", "switched_after_ms": "\(record.switchedAfterMilliseconds.map(String.init) ?? "none")",
                 "links_cut": "\(record.linksCut)", "clients_held": "\(record.clientsHeld)", "run_again": "\(record.requestsRunAgain)",
                 "refused": "\(record.requestsRefused)", "unknown": "\(record.outcomesUnknown)",
-                "lost_bytes": "\(record.lostBytes)", "dropped_entries": "\(record.droppedEntries)", "story": "\(record.story)",
+                "lost_bytes": "\(record.lostBytes)", "dropped_entries": "\(record.droppedEntries)", "story": "\(story)",
             ].merging(lead) { own, _ in own })
     }
 }

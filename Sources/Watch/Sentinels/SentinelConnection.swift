@@ -78,13 +78,15 @@ final class SentinelConnection {
     private var fitnessWaiters: [(Bool) -> Void] = []
     /// What was shown on the last connection.
     private var login = ChangingLogin.Login(nil)
-    private lazy var events = SentinelEventLog(context.log, address)
+    private let steps: LoggedSteps
+    private lazy var events = SentinelEventLog(context.log, address, steps)
     private var eventPace = LinePace(linesMax: SentinelConnection.eventsPerSecond, milliseconds: 1000)
     /// Whether it has refused us since it last reported its run ID.
     private var isRefusing = false
     private var isUnresolved = false
 
-    init(_ context: WatchContext, _ origin: Origin, _ endpoint: Endpoint, delegate: any SentinelConnectionDelegate) {
+    init(_ context: WatchContext, _ origin: Origin, _ endpoint: Endpoint, _ steps: LoggedSteps, delegate: any SentinelConnectionDelegate) {
+        self.steps = steps
         self.context = context
         self.origin = origin
         self.endpoint = endpoint

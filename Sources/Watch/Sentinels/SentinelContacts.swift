@@ -24,6 +24,7 @@ final class SentinelContacts {
 
     private let context: WatchContext
     private let seeds: SentinelSeeds
+    private let steps = LoggedSteps()
     private unowned let delegate: any SentinelConnectionDelegate
     private(set) var all: [SentinelConnection] = []
     /// Until when each announced address is left alone.
@@ -157,7 +158,7 @@ final class SentinelContacts {
     private func open(_ origin: SentinelConnection.Origin, _ endpoint: Endpoint) {
         // The seeds have room of their own, whatever the sentinels mention.
         guard all.count < 2 * Self.countMax else { return }
-        let connection = SentinelConnection(context, origin, endpoint, delegate: delegate)
+        let connection = SentinelConnection(context, origin, endpoint, steps, delegate: delegate)
         all.append(connection)
         // Most samples are closed again, and a second connection could keep a round robin from ever reaching some sentinels.
         // A peer may not exist at all.

@@ -12,15 +12,17 @@ struct SentinelEventLog {
 
     private let log: Logger
     private let address: Endpoint
-    private var seen: [SentinelEvent: (loggedAt: Int, repeated: Int)] = [:]
+    private let steps: LoggedSteps
+    private var seen: [SentinelEvent: (loggedAt: Int, repeated: Int, level: Logger.Level)] = [:]
     private var pace = LinePace(linesMax: linesPerSecond, milliseconds: 1000)
     /// Number of events that were neither logged nor tracked.
     private var untracked = 0
     private var untrackedLoggedAt = Int.min / 2
 
-    init(_ log: Logger, _ address: Endpoint) {
+    init(_ log: Logger, _ address: Endpoint, _ steps: LoggedSteps) {
         self.log = log
         self.address = address
+        self.steps = steps
     }
 
     mutating func received(_ event: SentinelEvent, now: Int) {
@@ -32,8 +34,9 @@ struct SentinelEventLog {
             untracked += 1
             return
         }
-        seen[event] = (now, 0)
-        log.info("sentinel event", metadata: ["sentinel": "\(address)", "said": "\(event.name)", "details": "\(event.details)"])
+        let level: Logger.Level = steps.level(for: event, now: now)
+        seen[event] = (now, 0, level)
+        log.log(level: level, "sentinel event", metadata: ["sentinel": "\(address)", "said": "\(event.name)", "details": "\(event.details)"])
     }
 
     /// Counts an event that was not handled because there were too many.
@@ -44,8 +47,8 @@ struct SentinelEventLog {
         for (event, entry) in seen where now - entry.loggedAt >= Self.repetitionMilliseconds {
             seen[event] = nil
             guard entry.repeated > 0 else { continue }
-            log.info(
-                "sentinel event, repeated",
+            log.log(
+                level: entry.level, "sentinel event, repeated",
                 metadata: ["sentinel": "\(address)", "said": "\(event.name)", "details": "\(event.details)", "times": "\(entry.repeated)"])
         }
         guard untracked > 0, now - untrackedLoggedAt >= Self.repetitionMilliseconds else { return }

@@ -1,0 +1,32 @@
+import Testing
+
+@Suite("The log of a failover") struct FailoverLogTests {
+    private func logOfCrash(in scene: Scene) -> [String] {
+        let before = scene.world.timeline.trace.count
+        scene.world.servers[0].crash()
+        for _ in 0..<20 {
+            scene.world.timeline.run(for: 10)
+            PlainClient(of: scene.proxy, in: scene.world).call("LLEN", "list")
+        }
+        scene.world.timeline.run(for: 5000)
+        return scene.world.timeline.trace.dropFirst(before).filter { $0.contains(" proxy: ") }
+    }
+
+    @Test("each step has one short line") func steps() throws {
+        try play { scene in
+            let lines = logOfCrash(in: scene)
+            for step in ["+odown", "+promoted-slave", "+switch-master"] {
+                #expect(lines.count { $0.contains("said=\(step)") } == 1, "\(lines)")
+            }
+            #expect(lines.count <= 24 && lines.allSatisfy { $0.count < 1000 }, "\(lines)")
+        }
+    }
+
+    @Test("one line says when commands begin to fail", arguments: [("300ms", 1), ("15s", 0)]) func failures(hold: String, count: Int) throws {
+        try play {
+            $0.flags["failover-hold"] = hold
+        } _: { scene in
+            #expect(logOfCrash(in: scene).count { $0.contains("proxy: commands begin to fail") } == count)
+        }
+    }
+}
