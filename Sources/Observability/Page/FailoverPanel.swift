@@ -1,7 +1,8 @@
 /// One failover on the status page: when it began, its diagram, what clients noticed, and its events.
 struct FailoverPanel {
     private static let legend =
-        "<p class=\"legend\"><span class=\"mark\">●</span> event <span class=\"held\">▬</span> commands wait <span class=\"switch\">┆</span> new master</p>"
+        "<p class=\"legend\"><span class=\"mark\">●</span> event <span class=\"held\">▬</span> commands wait "
+        + "<span class=\"failing\">▬</span> commands fail <span class=\"switch\">┆</span> new master</p>"
 
     let record: FailoverRecord
     let pool: String
@@ -29,13 +30,18 @@ struct FailoverPanel {
     private var counts: String {
         guard !isUnderWay else { return "" }
         var parts = [
-            "\(CountText.text(record.clientsHeld, "client")) waited", "\(CountText.text(record.requestsRunAgain, "command")) retried",
+            waitingClients, "\(CountText.text(record.requestsRunAgain, "command")) retried",
             "\(CountText.text(record.requestsRefused)) refused", "\(CountText.text(record.outcomesUnknown)) with unknown outcome",
             "\(CountText.text(record.linksCut, "connection")) to Redis closed",
         ]
         if record.lostBytes > 0 { parts.append(Markup.alarm("\(DurationText.bytes(record.lostBytes)) of acknowledged writes lost")) }
         if let lead = record.lead { parts.append(HTMLText.escaped(lead.summary)) }
         return "<p class=\"counts\">\(parts.joined(separator: " · "))</p>"
+    }
+
+    private var waitingClients: String {
+        guard record.requestsRefused > 0, record.clientsHeld > 0 else { return "\(CountText.text(record.clientsHeld, "client")) waited" }
+        return "at least \(CountText.text(max(1, record.clientsHeldBeforeFailures), "client")) waited"
     }
 
     private var events: String {

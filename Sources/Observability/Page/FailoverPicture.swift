@@ -1,6 +1,14 @@
 /// A diagram of a failover: three lanes over the time since the first sign, with a mark for each event or decision. Every
 /// mark has its text as a title; the page also lists them in a table.
 package enum FailoverPicture {
+    private typealias Bar = (start: Int, end: Int, style: String, title: String)
+
+    private static let mainSteps: [(prefix: String, label: String)] = [
+        ("decided for", "new master"), ("switched to", "new master"), ("the master does not answer", "no answer"), ("an operator asks", "requested"),
+        ("+odown", "down"), ("+promoted-slave", "promoted"), ("+elected-leader", "elected"), ("commands begin to fail", "failing"),
+    ]
+    /// As in the larger font of a phone.
+    private static let letterWidth: Int = 10
     private static let lanes = ["sentinels", "master", "clients"]
     private static let width = 720
     private static let left = 110
@@ -15,7 +23,9 @@ package enum FailoverPicture {
     ///   - isDown: whether the master is still gone, so that commands have waited from the start.
     package static func svg(_ record: FailoverRecord, isUnderWay: Bool = false, now: Int = 0, isDown: Bool = false) -> String {
         let last = record.switchedAfterMilliseconds ?? (isUnderWay ? now - record.beganAtMilliseconds : 0)
-        let end = min(max(record.entries.map(\.milliseconds).max() ?? 0, last, 1), 1 << 40)
+        let end = min(
+            max(record.entries.map(\.milliseconds).max() ?? 0, last, record.failingAfterMilliseconds == nil ? 1 : record.troubleMilliseconds, 1),
+            1 << 40)
         let span = width - left - 16
         func x(_ milliseconds: Int) -> Int { left + span * min(max(0, milliseconds), end) / end }
         let height = laneHeight * lanes.count + 26
@@ -28,18 +38,15 @@ package enum FailoverPicture {
                 "<text x=\"0\" y=\"\(y + 4)\" class=\"lane\">\(index == 0 && record.slots != nil ? "nodes" : lane)</text><line x1=\"\(left)\" x2=\"\(width - 16)\" y1=\"\(y)\" y2=\"\(y)\" class=\"track\"/>"
         }
         if let switched = record.switchedAfterMilliseconds {
-            let y = laneHeight * 2 + laneHeight / 2 + 4
-            svg +=
-                "<line x1=\"\(left)\" x2=\"\(x(switched))\" y1=\"\(y)\" y2=\"\(y)\" class=\"held\"><title>commands waited until \(time(switched))</title></line>"
             svg +=
                 "<line x1=\"\(x(switched))\" x2=\"\(x(switched))\" y1=\"4\" y2=\"\(laneHeight * lanes.count)\" class=\"switch\"><title>switched at \(time(switched))</title></line>"
         }
-        let waitBegan = isDown ? 0 : record.entries.first { lane(of: $0) == 2 }?.milliseconds
-        if isUnderWay, record.switchedAfterMilliseconds == nil, let since = waitBegan {
+        for bar in bars(of: record, isUnderWay: isUnderWay, isDown: isDown, end: end) {
             let y = laneHeight * 2 + laneHeight / 2 + 4
             svg +=
-                "<line x1=\"\(x(since))\" x2=\"\(width - 16)\" y1=\"\(y)\" y2=\"\(y)\" class=\"held\"><title>commands wait since \(time(since))</title></line>"
+                "<line x1=\"\(x(bar.start))\" x2=\"\(x(bar.end))\" y1=\"\(y)\" y2=\"\(y)\" class=\"\(bar.style)\"><title>\(bar.title)</title></line>"
         }
+        svg += labels(of: record, x: x)
         for entry in record.entries {
             let y = laneHeight * lane(of: entry) + laneHeight / 2 + 4
             svg += "<circle cx=\"\(x(entry.milliseconds))\" cy=\"\(y)\" r=\"4\" class=\"mark\"><title>"
@@ -53,6 +60,39 @@ package enum FailoverPicture {
                 "<text x=\"\(x(milliseconds))\" y=\"\(axis)\" class=\"tick\" text-anchor=\"\(anchor)\">\(tickLabel(milliseconds, step: step))</text>"
         }
         return svg + "</svg>"
+    }
+
+    private static func bars(of record: FailoverRecord, isUnderWay: Bool, isDown: Bool, end: Int) -> [Bar] {
+        if let failing = record.failingAfterMilliseconds {
+            let lastsOn: Bool = isUnderWay && isDown
+            let stop: Int = record.switchedAfterMilliseconds ?? (lastsOn ? end : record.troubleMilliseconds)
+            return [
+                (0, failing, "held", "commands waited until \(time(failing))"), (failing, stop, "failing", "commands fail from \(time(failing))"),
+            ]
+        }
+        if let switched = record.switchedAfterMilliseconds {
+            return [(0, switched, "held", "commands waited until \(time(switched))")]
+        }
+        let waitBegan: Int? = isDown ? 0 : record.entries.first { lane(of: $0) == 2 }?.milliseconds
+        guard isUnderWay, let waitBegan else { return [] }
+        return [(waitBegan, end, "held", "commands wait since \(time(waitBegan))")]
+    }
+
+    /// Returns the labels of the main steps, without those that would cover an earlier one of ``mainSteps``.
+    private static func labels(of record: FailoverRecord, x: (Int) -> Int) -> String {
+        var taken: [(lane: Int, span: Range<Int>)] = []
+        var svg: String = ""
+        for step in mainSteps {
+            guard let entry = record.entries.first(where: { $0.text.hasPrefix(step.prefix) }) else { continue }
+            let lane: Int = lane(of: entry)
+            let halfWidth: Int = step.label.count * letterWidth / 2
+            let middle: Int = min(x(entry.milliseconds), width - halfWidth)
+            let span: Range<Int> = middle - halfWidth..<middle + halfWidth
+            guard !taken.contains(where: { $0.lane == lane && $0.span.overlaps(span) }) else { continue }
+            taken.append((lane, span))
+            svg += "<text x=\"\(middle)\" y=\"\(laneHeight * lane + 12)\" class=\"step\" text-anchor=\"middle\">\(step.label)</text>"
+        }
+        return svg
     }
 
     private static func time(_ milliseconds: Int) -> String { DurationText.short(milliseconds: milliseconds) }

@@ -12,7 +12,7 @@ struct MemberTable {
     let pool: StatusFacts.Master
 
     var html: String {
-        let members = pool.cluster.map(nodes) ?? master + pool.replicas.map { replica($0) } + pool.sentinels.map(sentinel)
+        let members = pool.cluster.map(nodes) ?? master + Self.sorted(pool.replicas.map { replica($0) }) + Self.sorted(pool.sentinels.map(sentinel))
         guard !members.isEmpty, pool.rules == nil else { return "" }
         let machines = Dictionary(grouping: members) { pool.machines[$0.address] }
         // The master's machine comes first, and the members of no known machine last.
@@ -31,6 +31,9 @@ struct MemberTable {
         let table = Markup.titled("Members", ["machine", "role", "address", "state", "lag", "load"] + (subject.map { [$0] } ?? []), rows)
         return "<div class=\"card members\">\(table)\(remarks.map { "<p>\($0)</p>" }.joined())</div>"
     }
+
+    /// Each sentinel lists the members in an order of its own.
+    private static func sorted(_ members: [Member]) -> [Member] { members.sorted { $0.address < $1.address } }
 
     private static func whole(_ address: String) -> String { "<code class=\"whole\">\(HTMLText.escaped(address))</code>" }
 
@@ -81,7 +84,7 @@ struct MemberTable {
             let slots = "\(CountText.text(shard.slotCount, "slot")) \(Markup.note(ClusterState.text(shard.slots)))"
             return Member(role: "master", address: shard.address, state: "\(state) \(Markup.note(details))", subject: slots)
         }
-        return masters + cluster.shards.flatMap { shard in shard.replicas.map { replica($0, subject: Markup.code(shard.address)) } }
+        return masters + cluster.shards.flatMap { shard in Self.sorted(shard.replicas.map { replica($0, subject: Markup.code(shard.address)) }) }
     }
 
     private func replica(_ replica: Replica, subject: String = "") -> Member {

@@ -23,15 +23,15 @@ enum PageAssets {
         .finding ol,.finding ul{margin:2px 0;padding-left:24px;color:var(--ink)}.finding li{margin:3px 0}.finding summary{font-weight:500;color:var(--soft)}
         .command{display:block;width:fit-content;margin:3px 0;padding:3px 8px;background:var(--page);border:1px solid var(--line);border-radius:6px;user-select:all}
         .spark polyline{fill:none;stroke:var(--accent);stroke-width:2;vector-effect:non-scaling-stroke}.picture{width:100%;min-width:560px;height:auto;margin:10px 0 0}
-        .picture .track{stroke:var(--line);stroke-width:2}.picture .held{stroke:var(--warn);stroke-width:8;opacity:.45}.picture .switch{stroke:var(--good);stroke-width:2;stroke-dasharray:4 3}
-        .picture .mark{fill:var(--accent);stroke:var(--card);stroke-width:1}.picture text{fill:var(--soft);font:11px system-ui,sans-serif}
-        .legend{color:var(--soft);font-size:13px;margin:0}.legend .mark{color:var(--accent)}.legend .held{color:var(--warn);margin-left:10px}.legend .switch{color:var(--good);margin-left:10px}
+        .picture .track{stroke:var(--line);stroke-width:2}.picture .held{stroke:var(--warn);stroke-width:8;opacity:.45}.picture .failing{stroke:var(--bad);stroke-width:8;opacity:.7}.picture .switch{stroke:var(--good);stroke-width:2;stroke-dasharray:4 3}
+        .picture .step{paint-order:stroke;stroke:var(--card);stroke-width:4}.picture .mark{fill:var(--accent);stroke:var(--card);stroke-width:1}.picture text{fill:var(--soft);font:11px system-ui,sans-serif}
+        .legend{color:var(--soft);font-size:13px;margin:0}.legend .mark{color:var(--accent)}.legend .held{color:var(--warn);margin-left:10px}.legend .failing{color:var(--bad);margin-left:10px}.legend .switch{color:var(--good);margin-left:10px}
         button{font:inherit;font-size:14px;color:var(--ink);background:var(--card);border:1px solid var(--line);border-radius:6px;padding:4px 12px;cursor:pointer}.commands{margin:0 0 12px}
         input,select,output{font:14px/1.5 ui-monospace,monospace;color:var(--ink);background:var(--card);border:1px solid var(--line);border-radius:6px;padding:8px 10px;width:100%}
         form{display:grid;grid-template-columns:1fr auto auto;gap:8px;margin:14px 0}form label{display:contents}output{display:block;white-space:pre-wrap;overflow-wrap:anywhere;min-height:42px;margin:8px 0}
         summary{cursor:pointer;font-weight:600;overflow-wrap:anywhere}details details summary,body>main>details summary{font-weight:500;color:var(--soft)}
         pre{overflow:auto;background:var(--card);border:1px solid var(--line);border-radius:8px;padding:12px}.log{padding-left:18px;overflow-wrap:anywhere}
-        a{color:var(--accent)}footer{margin-top:24px;display:flex;flex-wrap:wrap;align-items:center;gap:16px}@media(max-width:700px){.picture{min-width:0}.picture text{font-size:23px}.picture .mark{r:8px}form{grid-template-columns:1fr}
+        a{color:var(--accent)}footer{margin-top:24px;display:flex;flex-wrap:wrap;align-items:center;gap:16px}@media(max-width:700px){.picture{min-width:0}.picture text{font-size:23px}.picture .step{font-size:17px}.picture .mark{r:8px}form{grid-template-columns:1fr}
         h1{font-size:21px}.members td:first-child{flex-basis:100%}
         td:first-child{white-space:normal}.broad thead,.broad td:empty{display:none}.broad tr{display:flex;flex-wrap:wrap;padding:6px 0;border-bottom:1px solid var(--line)}
         .broad tr:last-child{border-bottom:0}.broad td{border:0;padding:0 14px 0 0;min-width:0}.broad td:first-child{font-weight:600}
