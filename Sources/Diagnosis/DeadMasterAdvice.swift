@@ -43,7 +43,7 @@ struct DeadMasterAdvice {
         if list.has(.slowFailover) {
             let delay: Fix.Step = "The sentinels replace \(name) only after \(DurationText.text(timer)). If it still runs, restore the network to it."
             let restore: Fix.Step = "The one exception is a backup that you are restoring after `mastergate allow-restore`."
-            return Fix([delay] + promotion(if: "\(name) is dead") + ["\(Fix.Step.deadMaster.text) \(restore.text)"])
+            return Fix([delay] + promotion(if: "\(name) is dead") + [.precaution("\(Fix.Step.deadMaster.text) \(restore.text)")])
         }
         guard reachedAgo ?? 0 > timer &+ Self.graceMilliseconds else { return ["If \(name) is dead, wait for the failover.", .deadMaster] }
         let cause: String =

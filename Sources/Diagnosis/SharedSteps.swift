@@ -3,10 +3,10 @@ import Observability
 /// Steps that several fixes share.
 extension Fix.Step {
     /// Replicas copy whatever data their master has when it comes back.
-    static let deadMaster: Fix.Step =
-        "Do not start a dead master before one of its replicas has taken over. The replicas would copy its older or empty data."
+    static let deadMaster: Fix.Step = .precaution(
+        "Do not start a dead master before one of its replicas has taken over. The replicas would copy its older or empty data.")
     /// For an outage that no failover may end.
-    static let deadMasterUnlessAlone: Fix.Step = "\(deadMaster.text) Only a master without any replica is safe to start."
+    static let deadMasterUnlessAlone: Fix.Step = .precaution("\(deadMaster.text) Only a master without any replica is safe to start.")
     /// A change at run time alone would end the finding only until the next restart.
     package static let keepSetting: Fix.Step = "Put the same setting into the server's configuration, so that a restart keeps it."
     static let keepUser: Fix.Step = "Put the same rules into the ACL file or the configuration, so that a restart keeps them."

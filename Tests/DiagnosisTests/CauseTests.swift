@@ -43,8 +43,8 @@ import Testing
         scene.killMaster()
         #expect(groups(scene) == ["no-master", "sentinel-down sentinel-down no-quorum dead-sentinels"])
         let lines = FindingText.lines(scene.findings)
-        #expect(lines[1...5].map { $0.prefix(5) } == ["  1. ", "  2. ", "  3. ", "     ", "  4. "])
-        #expect(lines[4] == "       mastergate failover --force")
+        #expect(lines[1...5].map { $0.prefix(5) } == ["  1. ", "  2. ", "  3. ", "  4. ", "     "])
+        #expect(lines[5] == "       mastergate failover --force")
     }
 
     @Test("sentinels that run, and refuse each other, are not to be started") func estrangedSentinels() throws {
@@ -111,6 +111,7 @@ import Testing
     @Test("every step is whole sentences, with at most one command", arguments: Fault.all) func steps(fault: Fault) throws {
         for finding in try fault.findings() where finding.id != "confirmation-limited" {
             #expect(!finding.fix.allSteps.isEmpty, "\(finding.id)")
+            #expect(finding.fix.text.hasPrefix("Do not start a dead") == finding.fix.text.contains("Do not start a dead"), "\(finding.id)")
             for step in finding.fix.allSteps {
                 #expect(step.text.first?.isUppercase == true && step.text.hasSuffix(".") == (step.command == nil), "\(step)")
                 #expect(step.text.split(separator: " ").count <= 35 && step.text.count { $0 == "`" } <= 2, "\(step)")

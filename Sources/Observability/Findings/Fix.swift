@@ -5,12 +5,20 @@ package struct Fix: Hashable, Sendable, ExpressibleByArrayLiteral {
         package let text: String
         /// One command, as it is typed; nil for a step without one.
         package let command: String?
+        fileprivate var isPrecaution: Bool = false
 
         package init(stringLiteral text: String) { self.init(text, command: nil) }
 
         private init(_ text: String, command: String?) {
             self.text = text
             self.command = command
+        }
+
+        /// What the reader must not do. It is shown first, because a reader in a hurry acts after the first step.
+        package static func precaution(_ text: String) -> Step {
+            var step = Step(text, command: nil)
+            step.isPrecaution = true
+            return step
         }
 
         /// - Parameter lead: the words before the command, as in "At each sentinel, run".
@@ -31,7 +39,10 @@ package struct Fix: Hashable, Sendable, ExpressibleByArrayLiteral {
 
     package init(arrayLiteral steps: Step...) { self.init(steps) }
 
-    package var allSteps: [Step] { steps + fallback }
+    package var allSteps: [Step] {
+        let all: [Step] = steps + fallback
+        return all.filter(\.isPrecaution) + all.filter { !$0.isPrecaution }
+    }
 
     /// All steps on one line, with each command between backticks.
     package var text: String { allSteps.map { step in step.command.map { "\(step.text) `\($0)`." } ?? step.text }.joined(separator: " ") }
