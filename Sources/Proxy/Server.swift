@@ -299,6 +299,7 @@ private final class ServerLife {
 
     private var upgradeObstacle: String? {
         if isDraining || isRetired { return "this process is ending" }
+        if getpid() == 1 { return "Mastergate is process 1, so its container would end with it: start a new container instead" }
         // The other process would not know about the pause, or about the hold for the failover.
         if let paused = control.topologies.first(where: \.isPaused) { return "\(paused.masterName) is paused: resume first" }
         return control.plannedFailovers.isEmpty ? control.tenure.obstacle : "a failover is in progress"
