@@ -1,7 +1,7 @@
 import Observability
 import Settings
 
-/// A setting that is off by default, and that most users want to know of. `doctor`, `--help` and the sample files print the same lines.
+/// A setting that is off by default, and that most users want to know of. `doctor` and the sample files print the same lines.
 package enum Hint: CaseIterable, Sendable {
     case leader
     case confirmation

@@ -59,11 +59,11 @@ import Testing
 
     @Test("the short help shows seventeen settings, all of which exist")
     func shortHelp() {
-        let shown = Mastergate.helpMessage(columns: 120).split(separator: "\n").compactMap { line in
+        let shown = RootHelp.text.split(separator: "\n").compactMap { line in
             line.hasPrefix("  --") ? line.dropFirst(4).prefix { $0 != " " } : nil
         }.map(String.init)
         let known = SettingKey.all.flatMap(\.flags) + ["config"]
-        #expect(shown.filter { $0 != "version" }.count == 17 && shown.filter { $0 != "version" }.allSatisfy { known.contains($0) }, "\(shown)")
+        #expect(shown.count == 17 && shown.allSatisfy { known.contains($0) }, "\(shown)")
     }
 
     @Test("the help lists every setting") func helpNamesEverySetting() {

@@ -15,6 +15,13 @@ def test_mistakes_get_help_for_their_command(cell):
 
 
 @alone()
+def test_help_begins_with_the_usage_and_the_subcommands(cell):
+    with Clinic(cell) as clinic:
+        text = clinic.run("--help").stdout
+        expect(text.index("USAGE:") < text.index("\n  demo ") < text.index("--sentinel"), text)
+
+
+@alone()
 @thorough
 def test_help_leaves_the_settings_to_run(cell):
     with Clinic(cell) as clinic:
