@@ -80,7 +80,7 @@ struct SentinelRules {
         let address = sentinel.address
         if sentinel.report == nil, reports.count >= 3, reports.allSatisfy({ $0.knownCount == reports.count && $0.lostPeers.isEmpty }) {
             return list.add(
-                .sentinelDown, .notice, at: address, "no sentinel answers at \(address), and the others miss none",
+                .sentinelDown, .notice, at: address, "no sentinel answers at \(address), and the other sentinels do not know it",
                 lacking: [.contactWith(address)], fix: ["Name the present sentinels in sentinel.addresses, so that a new instance finds them."])
         }
         guard let report = sentinel.report else {

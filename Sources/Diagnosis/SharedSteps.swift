@@ -29,7 +29,12 @@ extension Fix.Step {
 
     static func resetSentinels(of pool: PoolEvidence, if condition: String) -> [Fix.Step] {
         // A reset also forgets the replicas, and only a master that answers names them again.
-        pool.outage == nil ? [.run("SENTINEL RESET \(pool.settings.masterName)", after: "\(condition) at each sentinel, 30 s apart, run")] : []
+        pool.outage == nil
+            ? [
+                .run(
+                    "SENTINEL RESET \(pool.settings.masterName)",
+                    after: "\(condition) at each sentinel, once the one before knows its peers and replicas again, run")
+            ] : []
     }
 }
 

@@ -27,6 +27,7 @@ package enum UnknownRuleCommands {
         let names = names(in: settings)
         guard !names.isEmpty else { return nil }
         let categories: String = names.contains { $0.hasPrefix("@") } ? "; the only category that rules know is @admin" : ""
-        return "http.acl: Redis has no command \(names.joined(separator: ", ")); a rule about it holds for a module's alone\(categories)"
+        return
+            "http.acl: Redis has no command \(names.joined(separator: ", ")); the rule matches nothing unless a module adds that command\(categories)"
     }
 }

@@ -76,7 +76,7 @@ extension SettingKey {
     static func upstreamTLSCA(_ path: String, _ peers: String) -> SettingKey {
         SettingKey(
             path, .path, default: "", isReloadable: true,
-            "PEM file with the CA that signs \(peers) certificates, or a folder prepared by openssl rehash; empty for the CAs that the system trusts")
+            "PEM file with the CA that signs \(peers) certificates, or a folder of such files; empty for the CAs that the system trusts")
     }
 
     static func upstreamTLSCert(_ path: String, _ peer: String) -> SettingKey {

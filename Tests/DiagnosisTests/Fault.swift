@@ -220,8 +220,11 @@ struct Fault: Sendable, CustomTestStringConvertible {
         Fault(.noQuorum, .warning, "the quorum is 4, but the sentinels number only 3") { $0.changeReports { $0.quorum = 4 } },
         Fault(.sentinelsDisarmed, .warning, "migrate --abort") { $0.pool.topology.failoverObstacle = .disarmed },
         Fault(.sentinelDown, .warning, "s3:26379 does not answer") { $0.reports[2] = nil },
-        Fault(.sentinelDown, .notice, "the others miss none") { $0.reports.append(nil) },
-        Fault(.deadSentinels, .warning, "gone for good, then at each sentinel, 30 s apart, run `SENTINEL RESET mymaster`") {
+        Fault(.sentinelDown, .notice, "the other sentinels do not know it") { $0.reports.append(nil) },
+        Fault(
+            .deadSentinels, .warning,
+            "gone for good, then at each sentinel, once the one before knows its peers and replicas again, run `SENTINEL RESET mymaster`"
+        ) {
             $0.reports[0]?.lostPeers = [.init("a")]
         },
         Fault(.sentinelTilt, .warning, "TILT mode") { $0.isInTilt = true },

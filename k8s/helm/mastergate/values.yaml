@@ -63,7 +63,8 @@ passwords:
 #     forwarded_header: x-forwarded-for
 #     # Who may come by the ingress. The controller must see the clients' own addresses.
 #     forwarded_allow: [192.168.0.0/16]
-#     # What harms all is for pods that connect directly. Leave the second rule out if clients from outside reach the service below with
+#     # Only pods that connect directly may run administrative commands.
+#     # Leave the second rule out if clients from outside reach the service below with
 #     # the externalTrafficPolicy Cluster: they connect directly too, with a node's address.
 #     acl: ["+* -@admin -flushall -flushdb -swapdb -config -acl", "direct=10.0.0.0/8 +*"]
 #     token_rights: narrow
