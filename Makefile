@@ -135,11 +135,12 @@ deb:
 check-deb: dependencies deb dist
 	python3 Tests/Tools/check-deb.py
 
+image: CHART_TAG = $(shell sed -n 's/^appVersion: "*\([^"]*\)"*/\1/p' k8s/helm/mastergate/Chart.yaml)
 image:
 	@for engine in docker podman; do \
 	    if $$engine info >/dev/null 2>&1; then \
 	        BUILDAH_FORMAT=docker exec $$engine build -f docker/Dockerfile --build-arg REVISION="$$(git rev-parse HEAD 2>/dev/null || echo unknown)" \
-	            -t '$(or $(IMAGE),mastergate)' .; \
+	            $(addprefix -t ,$(or $(IMAGE),mastergate mastergate:$(CHART_TAG))) .; \
 	    fi; \
 	done; \
 	echo 'no container engine answers: start docker, or install podman (apt-get install podman)' >&2; \
