@@ -74,10 +74,12 @@ OPTIMISED = .build
 RELEASE = mkdir -p .build/static && ln -sf "$$(clang -print-file-name=libstdc++.a)" .build/static/ \
     && swift build $(SWIFT_FLAGS) -c release --scratch-path $(OPTIMISED) --static-swift-stdlib -Xswiftc -L.build/static -Xswiftc -Xclang-linker -Xswiftc -static-libgcc $(LTO)
 
+USE_DOCKER = Or use Docker, also on a Mac: docker compose -f docker/compose.yaml up --build
 # $(call has,PROGRAMS) succeeds if all of them are there.
 has = $(foreach program,$(1),command -v $(program) >/dev/null 2>&1 &&) true
 # $(call install,PACKAGES) is only for packages that bring no service.
 install = { \
+    $(call has,apt-get) || { echo "This machine has no apt-get. Install what Debian calls $(strip $(1)). $(USE_DOCKER)" >&2; exit 1; }; \
     echo "installing $(strip $(1))"; \
     root=; [ "$$(id -u)" = 0 ] || root=sudo; \
     $$root apt-get update -q && $$root env DEBIAN_FRONTEND=noninteractive apt-get install -q -y --no-install-recommends $(1); \
@@ -94,7 +96,7 @@ help:
 debug-program: libraries
 	swift build $(SWIFT_FLAGS) --product mastergate
 
-demo: redis debug-program
+demo: libraries redis debug-program
 	@.build/debug/mastergate demo $(DEMO)
 
 build: libraries
@@ -319,6 +321,7 @@ release-check:
 
 # These four install by apt what is not there, and say nothing when all is.
 libraries:
+	@$(call has,swift) || { echo "Swift is missing. Install 6.3 from swift.org/install. $(USE_DOCKER)" >&2; exit 1; }
 	@pkg-config --exists $(LIBRARIES) 2>/dev/null || $(call install,$(LIBRARY_PACKAGES))
 
 python:
