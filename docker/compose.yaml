@@ -164,10 +164,14 @@ services:
       MASTERGATE_REDIS_PASSWORD: file:/secrets/redis
       # Who comes by the published ports has an address of the container network's gateway.
       MASTERGATE_ALLOW: 127.0.0.0/8,10.0.0.0/8,172.16.0.0/12,192.168.0.0/16
+      MASTERGATE_ADMIN: ":9379"
+      MASTERGATE_ADMIN_ALLOW: 127.0.0.0/8,::1,10.0.0.0/8,172.16.0.0/12,192.168.0.0/16
+      # A foreign web page can point its own name at 127.0.0.1.
+      MASTERGATE_HTTP_HOSTS: localhost,127.0.0.1,mastergate,cluster-mastergate
       MASTERGATE_CLIENT_PASSWORD: ${MASTERGATE_CLIENT_PASSWORD:-}
       # Remove this line before you publish the ports on another address than loopback.
       MASTERGATE_CLIENT_ACCEPTED_GAPS: client.password
-    ports: ["127.0.0.1:${RESP_PORT:-6379}:6379", "127.0.0.1:${HTTP_PORT:-7379}:7379"]
+    ports: ["127.0.0.1:${RESP_PORT:-6379}:6379", "127.0.0.1:${HTTP_PORT:-7379}:7379", "127.0.0.1:${ADMIN_PORT:-9379}:9379"]
     networks: {redis: {ipv4_address: "${SUBNET:-172.30.79}.31"}}
 
   node-1:
@@ -226,10 +230,14 @@ services:
       MASTERGATE_CLUSTER: node-1,node-2,node-3,node-4,node-5,node-6
       MASTERGATE_REDIS_PASSWORD: file:/secrets/redis
       MASTERGATE_ALLOW: 127.0.0.0/8,10.0.0.0/8,172.16.0.0/12,192.168.0.0/16
+      MASTERGATE_ADMIN: ":9379"
+      MASTERGATE_ADMIN_ALLOW: 127.0.0.0/8,::1,10.0.0.0/8,172.16.0.0/12,192.168.0.0/16
+      # A foreign web page can point its own name at 127.0.0.1.
+      MASTERGATE_HTTP_HOSTS: localhost,127.0.0.1,mastergate,cluster-mastergate
       MASTERGATE_CLIENT_PASSWORD: ${MASTERGATE_CLIENT_PASSWORD:-}
       # Remove this line before you publish the ports on another address than loopback.
       MASTERGATE_CLIENT_ACCEPTED_GAPS: client.password
-    ports: ["127.0.0.1:${CLUSTER_RESP_PORT:-6380}:6379", "127.0.0.1:${CLUSTER_HTTP_PORT:-7380}:7379"]
+    ports: ["127.0.0.1:${CLUSTER_RESP_PORT:-6380}:6379", "127.0.0.1:${CLUSTER_HTTP_PORT:-7380}:7379", "127.0.0.1:${CLUSTER_ADMIN_PORT:-9380}:9379"]
     networks: {redis: {ipv4_address: "${SUBNET:-172.30.79}.51"}}
 
 networks:

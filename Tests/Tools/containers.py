@@ -49,7 +49,7 @@ def settings():
             file.write(text)
     os.environ.update(CONTAINERS_CONF=PLACE + '/containers.conf', CONTAINERS_STORAGE_CONF=PLACE + '/storage.conf', REDIS_IMAGE=REDIS,
                       MASTERGATE_IMAGE=IMAGE, RESP_PORT=str(RESP_PORT), HTTP_PORT=str(HTTP_PORT), SUBNET=SUBNET,
-                      CLUSTER_RESP_PORT=str(RESP_PORT), CLUSTER_HTTP_PORT=str(HTTP_PORT))
+                      CLUSTER_RESP_PORT=str(RESP_PORT), CLUSTER_HTTP_PORT=str(HTTP_PORT), ADMIN_PORT='19379', CLUSTER_ADMIN_PORT='19379')
     if not os.path.exists(COMPOSE):
         venv.create(os.path.join(PLACE, 'compose'), with_pip=True, symlinks=True)
         run(os.path.join(PLACE, 'compose', 'bin', 'pip'), 'install', '-q', '--disable-pip-version-check', 'podman-compose==1.6.0')
