@@ -79,4 +79,5 @@ jobs:
         run: |
           version=${GITHUB_REF_NAME#v}
           awk -v head="## [$version]" '/^## / { on = index($0, head) == 1; next } on' .github/CHANGELOG.md > notes.md
+          sed -i "s,](\.\./,]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/,g" notes.md
           gh release create "$GITHUB_REF_NAME" --draft --title "Mastergate $version" --notes-file notes.md files/*
