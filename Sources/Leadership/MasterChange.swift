@@ -327,7 +327,10 @@ package struct MasterChange: ~Copyable {
     private mutating func askSentinel(in group: GroupState) -> [Action] {
         guard var job else { return [] }
         if job.cause == .planned, let replica = job.undetached { return fail(FailoverOutcome.reason(undetached: replica)) }
-        if job.cause == .planned, request?.isMasterDead == true { job.successors = group.prospects.forcedPromotion(after: job.master)?.heirs }
+        // A sentinel may know no offset of a detached replica, so the choice stands from then on.
+        if job.cause == .planned, request?.isMasterDead == true, !job.hasDetached {
+            job.successors = group.prospects.forcedPromotion(after: job.master)?.heirs
+        }
         var actions: [Action] = []
         // After a slow load, the sentinels find every replica too old. They do not ask the age of a server that follows nobody, and they
         // make it a replica again if no failover follows.
@@ -350,7 +353,9 @@ package struct MasterChange: ~Copyable {
             state = .refused(retryAt: nil)
             return [.answerRescue(refusal: refusal)]
         }
-        guard let request, request.isMasterDead, refusal.kind == .failoverImpossible, group.now - request.beganAt < Self.retryingMilliseconds else {
+        // The sentinels' reports change while they learn of a detached replica.
+        let mayPass: Bool = refusal.kind == .failoverImpossible || refusal.kind == .other && job?.hasDetached ?? false
+        guard let request, request.isMasterDead, mayPass, group.now - request.beganAt < Self.retryingMilliseconds else {
             return fail(FailoverOutcome.reason(for: refusal))
         }
         state = .refused(retryAt: group.now + Self.retryMilliseconds)
