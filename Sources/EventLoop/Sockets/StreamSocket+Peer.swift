@@ -13,6 +13,8 @@ extension StreamSocket {
     /// Returns whether the peer has taken bytes since the last call. The kernel holds megabytes, so on a slow line the output buffer alone
     /// can stay as it is for minutes.
     public func takeProgress() -> Bool {
+        // Output that only awaits the end of this turn must not give the socket extras, which make each write costlier.
+        guard extras != nil else { return false }
         var queued: Int32 = 0
         if fd >= 0 {
             _ = ioctl(fd, UInt(TIOCOUTQ), &queued)
