@@ -23,7 +23,7 @@
 # make soak         failovers every 20 s for 10 minutes under load: nothing twice, nothing closed, no growth (SOAK='--seconds 120');
 #                   then vandals among clients for twice 5 minutes: nothing that one leaves behind reaches another (ISOLATION=60);
 #                   then make write-histories;
-#                   then the random tests at full length, with new seeds and 20,000 fixed ones (SCHEDULES=100000), and 400 storms (STORMS=2000)
+#                   then the random tests at full length, with new seeds and 20,000 fixed ones (SCHEDULES=100000), and 400 storms (STORMS=1000)
 # make write-histories   confirmed writes through crashes, freezes and partitions, behind sentinels and in a cluster: none is lost, doubled or
 #                   reordered (root, or user namespaces; HISTORIES='--seed 7 --repeat 3', PROGRAM=/path/to/mastergate, REDIS_SERVER)
 # make doctor-judge the verdict of mastergate doctor on sound and broken set-ups, compared with what happens when the master or its machine
