@@ -67,11 +67,11 @@ public final class MasterQuestion {
             if let (link, answer) = result {
                 if state != nil {
                     server.idle.takeBack(link)
-                } else if let login, answer.errorText == nil {
+                } else if let login, answer.errorText == nil, server.greetings.version != nil {
                     link.loggedIn(by: login)
                     server.idle.keep(link)
                 } else {
-                    // An error does not tell which user the link has now.
+                    // An error does not tell which user the link has now. And only the handshake of a user's new link learns the server's facts.
                     link.discard()
                 }
             }
