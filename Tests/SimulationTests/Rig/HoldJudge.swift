@@ -12,6 +12,8 @@ struct HoldJudge {
     /// When the latest command, and the latest write, was sent that has been served.
     private(set) var servedAt: Int
     private var writtenAt: Int
+    /// The last outage of writes that has outlasted the hold.
+    private var writeOutage = (start: 0, end: Int.min)
     /// The stalls of threads, and what had been served before each.
     private var stalls: [(start: Int, end: Int, servedAt: Int)] = []
     /// By client, when it last got a refusal for a command that had itself waited for the whole hold.
@@ -37,11 +39,17 @@ struct HoldJudge {
     mutating func replyArrived(_ reply: ReplyValue, to command: ModelClient.Command) {
         switch reply.errorCode {
         case "NOMASTER": judge(reply, to: command, outageSince: servedAt)
-        case "NOREPLICAS": judge(reply, to: command, outageSince: writtenAt)
+        case "NOREPLICAS":
+            // Over HTTP, a refusal arrives together with the later replies of its pipeline.
+            let isFromLastOutage = command.sentAt < writeOutage.end && command.answeredAt <= writeOutage.end + Self.toleranceMilliseconds
+            judge(reply, to: command, outageSince: isFromLastOutage ? writeOutage.start : writtenAt)
         // The proxy may answer HELLO by itself.
         case nil where reply.isResult && command.kind != .setup:
             servedAt = max(servedAt, command.sentAt)
             if !command.values.isEmpty {
+                if command.answeredAt - writtenAt >= holdMilliseconds {
+                    writeOutage = (writtenAt, command.answeredAt)
+                }
                 writtenAt = max(writtenAt, command.sentAt)
             }
         default: break
