@@ -9,8 +9,8 @@ install -d -m 0755 "$1"
 folder=$(realpath "$1")
 cd "$(dirname "$0")/.."
 
-# Each line is a file and its new name. k8s/README.md becomes k8s.md.
-names=$(find README.md docker/README.md k8s/README.md k8s/helm/*/README.md Tests/Benchmarks/README.md .github/*.md Sources/*/*.docc -type f | awk '{
+# Each line is a file and its new name. k8s/README.md becomes k8s.md. The README.md of the manual is only for GitHub.
+names=$(find README.md docker/README.md k8s/README.md k8s/helm/*/README.md Tests/Benchmarks/README.md .github/*.md Sources/*/*.docc -type f ! -path '*.docc/README.md' | awk '{
     name = $0
     if (sub(/\/README\.md$/, ".md", name)) gsub(/\//, "-", name); else sub(/.*\//, "", name)
     if (taken[name]++) { print "two documents are called " name > "/dev/stderr"; exit 1 }

@@ -460,7 +460,7 @@ def check_lists():
     """Pages that a reader would not find: the index names each."""
     index = CATALOGUE + '/Documentation.md'
     text = open(os.path.join(ROOT, index)).read()
-    return ['%s:1: does not name %s' % (index, guide) for guide in files(CATALOGUE + '/*.md') if guide != index and '](%s)' % os.path.basename(guide) not in text]
+    return ['%s:1: does not name %s' % (index, guide) for guide in files(CATALOGUE + '/*.md') if guide not in (index, CATALOGUE + '/README.md') and '](%s)' % os.path.basename(guide) not in text]
 
 
 def check_catalogues():
@@ -475,7 +475,7 @@ def check_catalogues():
         module = os.path.basename(os.path.dirname(catalogue))
         with tempfile.TemporaryDirectory() as folder:
             copy = os.path.join(folder, os.path.basename(catalogue))
-            shutil.copytree(catalogue, copy)
+            shutil.copytree(catalogue, copy, ignore=shutil.ignore_patterns('README.md'))
             for path in glob.glob(copy + '/*.md'):
                 text = open(path).read()
                 # GitHub follows links to files, DocC those to its articles.
