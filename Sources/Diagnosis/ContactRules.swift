@@ -35,8 +35,9 @@ struct ContactRules {
         var members: [Member] = servers.filter { seen.insert($0.address).inserted }.map { ($0.address, fault(at: $0), isAccepting($0)) }
         if !areAllRefusing { members += pool.groups.flatMap(\.replicas).map { ($0.address, nil, isAccepting($0)) } }
         let isCritical: Bool = pool.outage != nil || pool.cluster?.unservedSlotCount ?? 0 > 0
-        check(
-            members, called: "server", isCritical: isCritical, ifDown: ["If the address is right, Redis is down or cut off.", .deadMasterUnlessAlone])
+        // No master is known to have lived there. So the check of the address stays first, and the warning is an ordinary step.
+        let ifDown: [Fix.Step] = ["If the address is right, Redis is down or cut off.", "\(Fix.Step.deadMasterUnlessAlone.text)"]
+        check(members, called: "server", isCritical: isCritical, ifDown: ifDown)
     }
 
     private func isAccepting(_ server: ServerEvidence) -> Bool { (server.state.isServing || server.state == .loading) && fault(at: server) == nil }

@@ -108,6 +108,16 @@ import Testing
         #expect(!scene.findings[0].fix.text.contains("Do not start"))
     }
 
+    @Test("where no server has ever answered, the address is checked first") func wrongAddress() throws {
+        var scene = try Scene(.fixed)
+        scene.killMaster()
+        scene.pool.topology.master = nil
+        scene.replicas = []
+        scene.master.fault = ContactFault(.refused, ContactSettings(.redis, showsPassword: false, speaksTLS: false).unproven(true))
+        #expect(scene.findings[0].fix.text.hasPrefix("Check the host and the port"))
+        #expect(scene.findings[0].fix.text.contains("Do not start a dead master"))
+    }
+
     @Test("every step is whole sentences, with at most one command", arguments: Fault.all) func steps(fault: Fault) throws {
         for finding in try fault.findings() where finding.id != "confirmation-limited" {
             #expect(!finding.fix.allSteps.isEmpty, "\(finding.id)")
