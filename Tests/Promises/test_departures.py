@@ -114,9 +114,9 @@ def test_held_commands_run_only_for_clients_that_stay(cell):
 @promise(CALM, [RESP2], where=lambda layout: layout is OneServer)
 def test_pop_that_finds_no_link_is_dropped_with_its_client(cell):
     gate = cell.own_gate({"redis.dedicated_links_max": 16})
-    for _ in range(20):
-        cell.connect(gate).send("BLPOP", cell.key("empty"), 0)
-    wait_until(lambda: "redis.dedicated_links_max" in gate.log(), "all links are in use")
+    # The log names the bound earlier: a spare link counts while it is being opened, and the next client can still get that link.
+    for _ in range(16):
+        block(cell, cell.connect(gate), "BLPOP", cell.key("empty"), 0)
     client = cell.connect(gate)
     send_and_half_close(client, ["BLPOP", cell.key(), 0])
     expect_equal(client.receive(), CLOSED, "BLPOP")
