@@ -46,9 +46,9 @@ import Testing
     @Test("a message in several chunks reaches its listener whole, up to a bound") func largePush() {
         var session = SharedLinkSession()
         session.reportsPushes = true
-        let part = String(repeating: "k", count: 2000)
-        #expect(read(&session, ">1\r\n$4000\r\n" + part) + read(&session, part) == [])
-        #expect(read(&session, "\r\n>1\r\n_\r\n") == ["push: >1\r\n$4000\r\n\(part)\(part)\r\n", "push: >1\r\n_\r\n"])
+        let part = String(repeating: "k", count: 20_000)
+        #expect(read(&session, ">1\r\n$40000\r\n" + part) + read(&session, part) == [])
+        #expect(read(&session, "\r\n>1\r\n_\r\n") == ["push: >1\r\n$40000\r\n\(part)\(part)\r\n", "push: >1\r\n_\r\n"])
         #expect(read(&session, ">1\r\n$99999999\r\n" + String(repeating: "k", count: 16 << 20)) == [])
         #expect(read(&session, part) == ["failed: a message of more than 16 MB"])
     }
@@ -92,9 +92,9 @@ import Testing
         var session = SharedLinkSession()
         send(&session, one, "GET a")
         send(&session, two, "GET b")
-        _ = read(&session, before + "$5000\r\n" + String(repeating: "x", count: 2000))
+        _ = read(&session, before + "$50000\r\n" + String(repeating: "x", count: 2000))
         let skippable = session.skippableBytes
-        #expect(skippable == (before.hasPrefix(">") ? 0 : 3000))
+        #expect(skippable == (before.hasPrefix(">") ? 0 : 48_000))
         guard skippable > 0 else { return }
         session.skip(skippable)
         let left = session.skippableBytes
@@ -110,8 +110,11 @@ import Testing
         let skippable = session.skippableBytes
         #expect(skippable == 0)
         #expect(read(&session, "cde\r\n") == ["1 x1: $5\r\nabcde\r\n"])
-        send(&session, one, "GET b")
-        let long = "$4000\r\n" + String(repeating: "x", count: 2000)
+        send(&session, one, "GET b", "GET c")
+        let half = String(repeating: "x", count: 8000)
+        #expect(read(&session, "$16000\r\n" + half) == [])
+        #expect(read(&session, half + "\r\n") == ["1 x1: $16000\r\n" + half + half + "\r\n"])
+        let long = "$40000\r\n" + String(repeating: "x", count: 2000)
         #expect(read(&session, long) == ["1 x0: " + long])
         let partialBytes = session.partialBytes
         #expect(partialBytes == long.utf8.count)
@@ -197,7 +200,7 @@ import Testing
         var session = SharedLinkSession()
         send(&session, one, "GET a", "SET b 1")
         send(&session, two, "SET c 1")
-        _ = read(&session, "$4000\r\n" + String(repeating: "x", count: 2000))
+        _ = read(&session, "$40000\r\n" + String(repeating: "x", count: 2000))
         let unsent = request("SET c 1").count
         let returned = session.ended(unsentBytes: unsent)
         #expect(returned.map(\.replyHasBegun) == [true, false])

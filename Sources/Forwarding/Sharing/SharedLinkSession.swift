@@ -221,11 +221,15 @@ public struct SharedLinkSession: ~Copyable {
         partialBytes &+= count
     }
 
+    /// A reply up to this size is passed on only whole. A crash cuts a reply on each busy link, and the client of a begun one is lost.
+    private static let usualReplyBytes = 16 << 10
+
     /// Handles the end of a chunk, in which no reply ends.
     private mutating func unfinished(_ bytes: Span<UInt8>, from start: Int, after count: Int) -> Event {
         let rest = bytes.extracting(start..<bytes.count)
         if partialBytes == 0 {
-            if beginning.hold(rest) {
+            let isOfUsualSize = rest.count &+ framer.skippableBytes <= Self.usualReplyBytes
+            if isOfUsualSize, beginning.hold(rest, bytesMax: Self.usualReplyBytes) {
                 // It is read again from its first byte once more has arrived.
                 framer = ReplyFramer(nestingDepthMax: nestingDepthMax)
                 return .replies(count: count, end: start, next: bytes.count)
