@@ -41,6 +41,7 @@ x-environment: &environment
   SERVERS: redis-1 redis-2 redis-3
   SENTINELS: sentinel-1 sentinel-2 sentinel-3
   START_WAIT: "30"
+  # Short, to try a failover. The manual advises 5000 for production.
   DOWN_AFTER: "2000"
   FAILOVER_TIMEOUT: "10000"
 

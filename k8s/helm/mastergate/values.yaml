@@ -23,7 +23,7 @@ redis:
   # Volumes stay when the release is uninstalled. An empty class is the cluster's own.
   storage: {class: "", servers: 1Gi, sentinels: 64Mi}
   # How long the master may be silent before another takes over, in milliseconds.
-  downAfter: 3000
+  downAfter: 5000
   # Metrics of each server, which serviceMonitor.enabled has collected too.
   exporter: {enabled: false, image: "oliver006/redis_exporter:v1.62.0-alpine"}
   # For the pods of servers and sentinels; the same words without `redis.` are for Mastergate.
