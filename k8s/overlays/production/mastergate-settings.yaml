@@ -20,7 +20,7 @@ http:
   # Who may come by the ingress: private networks, until you name yours. ["0.0.0.0/0", "::/0"] admits everybody who has the password.
   # The controller must see the clients' own addresses for this (k8s/README.md), because a node's address is a private one too.
   forwarded_allow: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16, 100.64.0.0/10, "fc00::/7"]
-  # Later rules win. Everybody with the password may read and write; what harms all, only pods that connect directly.
+  # Later rules win. Everybody with the password may read and write. Only pods that connect directly may run administrative commands.
   acl:
     - "+* -@admin -flushall -flushdb -swapdb -config -acl"
     # The network of your pods. No request that comes by the ingress matches direct=, whatever address the controller sees.
