@@ -61,7 +61,7 @@ struct ClientScript {
         case 4: add("INCRBY", tag + "n", "\(number)")
         case 5: add("GET", tag + random.choice(["n", "s"]))
         // Only large replies arrive in parts.
-        default: add("SET", tag + "s", "\(number)" + String(repeating: ":", count: random.chance(20) ? 3000 : 0))
+        default: add("SET", tag + "s", "\(number)" + String(repeating: ":", count: random.chance(20) ? 17_000 : 0))
         }
     }
 
