@@ -35,12 +35,13 @@ extension RealServers {
             #expect(proxy.log.components(separatedBy: "a sentinel contradicts the majority").count == 2)
         }
 
-        @Test("thousands of host names cost few threads") func thousandsOfHostNamesCostFewThreads() throws {
+        @Test("hundreds of host names cost few threads") func hundredsOfHostNamesCostFewThreads() throws {
             let cluster = try LocalCluster.started {
                 $0.replicaCount = 1
                 $0.sentinelCount = 1
             }
-            let names = (0..<2000).map { ["name", "x\($0)", "ip", "h\($0).invalid", "port", "26379", "runid", "\($0)", "flags", "sentinel"] }
+            // More than the 256 replicas and 64 peers that are taken from one reply.
+            let names = (0..<300).map { ["name", "x\($0)", "ip", "h\($0).invalid", "port", "26379", "runid", "\($0)", "flags", "sentinel"] }
             // This holds even if the liar is the only configured sentinel.
             let liar = try FalseServer.sentinel(master: cluster.servers[0].port, replicas: names, peers: names)
             let proxy = try cluster.mastergate(sentinels: "127.0.0.1:\(liar.port)")

@@ -14,14 +14,12 @@ if [ $# -gt 0 ]; then kinds=$1; shift; else kinds="address thread"; fi
 # Not run here, and why:
 # - how much memory large values, slow readers and idle clients take: a sanitizer multiplies memory, and keeps what is freed for a while.
 # - how long clients wait behind large replies: a sanitizer makes the program several times slower, but not the Redis it is compared with.
-# - a sentinel that lists thousands of host names: with a sanitizer, parsing each reply takes so long that the wait for readiness can time out.
 skipped=(
     --skip unusedMemoryIsReturnedToTheSystem
     --skip aClientThatDoesNotReadDelaysNobodyAndTakesLittleMemory
     --skip anHTTPClientThatDoesNotReadIsHeldBackToo
     --skip tenThousandIdleClientsCostNextToNothing
     --skip whenManyClientsRequestLargeRepliesAtOnce
-    --skip thousandsOfHostNamesCostFewThreads
 )
 
 export JOB_SECONDS_MAX=3600
