@@ -149,11 +149,11 @@ def check_manual(prefix):
 
 
 def check_man_page(prefix):
-    """The settings of --help can be copied from the page, and no heading of --help is left below another."""
+    """The examples of --help can be copied from the page, and no heading of --help is left below another."""
     page = [line.strip() for line in run('man', '--local-file', path(prefix + '/share/man/man1/mastergate.1')).splitlines()]
-    settings = re.findall(r'^[a-z_.]+: \w+$', inside(prefix + '/bin/mastergate', '--help'), re.MULTILINE)
-    assert settings, '--help shows no setting'
-    missing = [line for line in settings + ['EXAMPLES', 'EXIT STATUS', 'MANUAL', 'COMMANDS'] if line not in page]
+    examples = re.findall(r'^  (mastergate .*)$', inside(prefix + '/bin/mastergate', '--help'), re.MULTILINE)
+    assert examples, '--help shows no example'
+    missing = [line for line in examples + ['SETTINGS', 'EXAMPLES', 'EXIT STATUS', 'MANUAL', 'COMMANDS'] if line not in page]
     assert not missing, 'the manual page lacks the lines %s' % missing
 
 
