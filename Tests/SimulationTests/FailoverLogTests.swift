@@ -1,6 +1,8 @@
 import Testing
 
-@Suite("The log of a failover") struct FailoverLogTests {
+@testable import Watch
+
+@Suite("The log of a failover", .simulated) struct FailoverLogTests {
     private func logOfCrash(in scene: Scene) -> [String] {
         let before = scene.world.timeline.trace.count
         scene.world.servers[0].crash()
@@ -19,6 +21,22 @@ import Testing
                 #expect(lines.count { $0.contains("said=\(step)") } == 1, "\(lines)")
             }
             #expect(lines.count <= 24 && lines.allSatisfy { $0.count < 1000 }, "\(lines)")
+        }
+    }
+
+    @Test("a trouble right after a failover does not count that failover's commands") func separateCounts() throws {
+        try play {
+            $0.flags["failover-hold"] = "300ms"
+        } _: { scene in
+            let (world, pool) = (scene.world, scene.proxy.pool)
+            world.servers[0].crash()
+            for _ in 0..<200 where pool.failovers.count == pool.failoversUnderWay {
+                world.timeline.run(for: 50)
+                PlainClient(of: scene.proxy, in: world).call("LLEN", "list")
+            }
+            scene.proxy.operate { _ in pool.finder?.recorder?.noteTrouble("a false alarm", master: "redis1:6379") }
+            world.timeline.run(for: 10_000)
+            #expect(pool.failovers.map { $0.requestsRefused > 0 } == [true, false])
         }
     }
 

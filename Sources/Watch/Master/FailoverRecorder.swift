@@ -108,6 +108,8 @@ package final class FailoverRecorder {
         context.events.collectCounters(ofPool: context.pool) { [weak self] counters in
             guard let self else { return }
             isEnding = false
+            // The next trouble may begin before a quiet sample, and must not count this one's commands again.
+            quietCounters = (counters, counters)
             guard let record = timelines[shard]?.ended(with: counters) else { return }
             if let duration = record.switchedAfterMilliseconds {
                 durations.record(duration * 1000)
