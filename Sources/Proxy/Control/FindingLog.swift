@@ -28,7 +28,8 @@ struct FindingLog {
             }
         }
         for (subject, count) in former where count >= Self.sightingsMin && sightings[subject] == nil {
-            log.info("a finding is gone", metadata: subject.metadata)
+            // A notice also ends when its server dies, which is no news of a cure.
+            log.log(level: subject.severity >= .warning ? .info : .debug, "a finding is gone", metadata: subject.metadata)
         }
     }
 
