@@ -8,7 +8,7 @@ package enum FailoverPicture {
         ("+odown", "down"), ("+promoted-slave", "promoted"), ("+elected-leader", "elected"), ("commands begin to fail", "failing"),
     ]
     /// As in the larger font of a phone.
-    private static let letterWidth: Int = 10
+    private static let letterWidth: Int = 12
     private static let lanes = ["sentinels", "master", "clients"]
     private static let width = 720
     private static let left = 110
@@ -86,7 +86,7 @@ package enum FailoverPicture {
             guard let entry = record.entries.first(where: { $0.text.hasPrefix(step.prefix) }) else { continue }
             let lane: Int = lane(of: entry)
             let halfWidth: Int = step.label.count * letterWidth / 2
-            let middle: Int = min(x(entry.milliseconds), width - halfWidth)
+            let middle: Int = min(max(x(entry.milliseconds), left + halfWidth), width - halfWidth)
             let span: Range<Int> = middle - halfWidth..<middle + halfWidth
             guard !taken.contains(where: { $0.lane == lane && $0.span.overlaps(span) }) else { continue }
             taken.append((lane, span))

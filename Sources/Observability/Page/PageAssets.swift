@@ -31,7 +31,7 @@ enum PageAssets {
         form{display:grid;grid-template-columns:1fr auto auto;gap:8px;margin:14px 0}form label{display:contents}output{display:block;white-space:pre-wrap;overflow-wrap:anywhere;min-height:42px;margin:8px 0}
         summary{cursor:pointer;font-weight:600;overflow-wrap:anywhere}details details summary,body>main>details summary{font-weight:500;color:var(--soft)}
         pre{overflow:auto;background:var(--card);border:1px solid var(--line);border-radius:8px;padding:12px}.log{padding-left:18px;overflow-wrap:anywhere}
-        a{color:var(--accent)}footer{margin-top:24px;display:flex;flex-wrap:wrap;align-items:center;gap:16px}@media(max-width:700px){.picture{min-width:0}.picture text{font-size:23px}.picture .step{font-size:17px}.picture .mark{r:8px}form{grid-template-columns:1fr}
+        a{color:var(--accent)}footer{margin-top:24px;display:flex;flex-wrap:wrap;align-items:center;gap:16px}@media(max-width:700px){.picture{min-width:0;overflow:visible}.picture text{font-size:23px}.picture .step{font-size:21px}.picture .mark{r:8px}form{grid-template-columns:1fr}
         h1{font-size:21px}.members td:first-child{flex-basis:100%}
         td:first-child{white-space:normal}.broad thead,.broad td:empty{display:none}.broad tr{display:flex;flex-wrap:wrap;padding:6px 0;border-bottom:1px solid var(--line)}
         .broad tr:last-child{border-bottom:0}.broad td{border:0;padding:0 14px 0 0;min-width:0}.broad td:first-child{font-weight:600}
