@@ -83,13 +83,15 @@ final class VirtualProxy: ModelListener {
         }
     }
 
-    /// Ends the loops as the process does, which frees their descriptors.
+    /// Ends the loops as the process does. A worker's context and pools own each other, so its loop keeps four descriptors for good.
     func stop() {
         control.stop()
         for worker in workers {
             worker.stop()
             worker.peers.mailboxes = []
         }
+        // The actions that wait for the end of a turn would keep their loop alive.
+        for thread in threads { thread.loop.turn(waiting: false) }
     }
 }
 

@@ -71,11 +71,17 @@ final class World {
     ///
     /// - Parameter layout: nil for a machine for each member.
     static func run<Result>(seed: UInt64 = 1, layout: Layout? = nil, _ body: (World) throws -> Result) rethrows -> Result {
-        let world = World(seed: seed, layout: layout)
-        return try Simulation.run(world.system) {
-            defer { world.dismantle() }
-            return try body(world)
-        }
+        #if DEBUG
+            // See `VirtualProxy.stop()`. The usual 1024 files would not last for all worlds of one process.
+            SystemLimits.raiseFileLimit()
+            let world = World(seed: seed, layout: layout)
+            return try Simulation.run(world.system) {
+                defer { world.dismantle() }
+                return try body(world)
+            }
+        #else
+            preconditionFailure("Cannot simulate in an optimised build; give the suite the trait .simulated")
+        #endif
     }
 
     /// The server that the sentinels name in their newest epoch.
