@@ -1,4 +1,4 @@
-// swift-tools-version: 6.1
+// swift-tools-version: 6.3
 import PackageDescription
 
 // One rule per kind of target:
@@ -165,11 +165,11 @@ let package = Package(
         tests("SettingsTests", ["Settings", "Access", "Bytes", "TestSupport"], exclude: ["earlier-configurations.txt"]),
         tests("ObservabilityTests", ["Observability", "Bytes"]),
         tests("DiagnosisTests", ["Diagnosis", "Leadership", "Sentinel", "Servers", "Settings", "Observability", "Access", "RESP", "Bytes"]),
-        tests("EventLoopTests", ["EventLoop", "CLibevent", "Bytes"]),
+        tests("EventLoopTests", ["EventLoop", "CLibevent", "Bytes", "TestSupport"]),
         tests(
             "UpstreamTests",
             [
-                "Upstream", "EventLoop", "Routing", "Forwarding", "Settings", "Observability", "RESP", "Bytes",
+                "Upstream", "EventLoop", "Routing", "Forwarding", "Settings", "Observability", "RESP", "Bytes", "TestSupport",
                 .product(name: "Logging", package: "swift-log"),
             ]),
         tests("WatchTests", ["Watch", "Sentinel", "Servers", "RESP"]),
@@ -186,7 +186,10 @@ let package = Package(
         tests("ArchitectureTests", []),
         tests(
             "MastergateTests",
-            ["mastergate", "HTTPFrontend", "Settings", "EventLoop", "Access", .product(name: "ArgumentParser", package: "swift-argument-parser")]),
+            [
+                "mastergate", "HTTPFrontend", "Settings", "EventLoop", "Access", "TestSupport",
+                .product(name: "ArgumentParser", package: "swift-argument-parser"),
+            ]),
     ]
 )
 

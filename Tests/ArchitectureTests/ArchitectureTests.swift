@@ -235,6 +235,14 @@ import Testing
         #expect(sources.reduce(0) { $0 + $1.functions.count } > 500)
     }
 
+    @Test("suites with sockets, timers or child processes declare that they run one at a time")
+    func exclusiveSuites() {
+        let files = tests.filter { ["EventLoopTests", "UpstreamTests", "MastergateTests"].contains($0.module) }
+        let suites = files.flatMap(\.lines).filter { $0.hasPrefix("@Suite") }
+        #expect(!suites.isEmpty)
+        #expect(suites.filter { !$0.has(".exclusive") } == [])
+    }
+
     @Test("no file has a vague name")
     func names() {
         let vague = ["Utils", "Helper", "Misc", "Common"]

@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import EventLoop
 
-@Suite("Pauses for larger batches") struct BatchPauseTests {
+@Suite("Pauses for larger batches", .exclusive) struct BatchPauseTests {
     /// Returns the longest pause in the last half of a second in which a request comes every `gap` microseconds.
     ///
     /// - Parameter batch: returns the number of clients in a turn.

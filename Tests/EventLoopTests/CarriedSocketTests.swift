@@ -1,4 +1,5 @@
 import Bytes
+import TestSupport
 import Testing
 
 @testable import EventLoop
@@ -23,7 +24,7 @@ private final class Carrier: StreamCarrier {
     func carriedClosed() { closings += 1 }
 }
 
-@Suite("Sockets on a carrier instead of a descriptor") struct CarriedSocketTests {
+@Suite("Sockets on a carrier instead of a descriptor", .exclusive) struct CarriedSocketTests {
     private let loop: EventLoop
     private let recorder = Recorder()
 

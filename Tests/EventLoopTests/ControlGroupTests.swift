@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import EventLoop
 
-@Suite("The limits of a container") struct ControlGroupTests {
+@Suite("The limits of a container", .exclusive) struct ControlGroupTests {
     private static let allCores = ["/proc/self/status": "Name:\tx\nCpus_allowed:\tffffffff,ffffffff\nCpus_allowed_list:\t0-63\n"]
 
     @Test(

@@ -1,9 +1,10 @@
 import Bytes
+import TestSupport
 import Testing
 
 @testable import EventLoop
 
-@Suite("Connections to one of several addresses") struct DialerTests {
+@Suite("Connections to one of several addresses", .exclusive) struct DialerTests {
     private func address(_ host: String, _ port: UInt16) throws -> SocketAddress { SocketAddress(try #require(IPAddress(host)), port: port) }
 
     @Test("a blocking stream gets past a silent and a refusing address") func blocking() throws {

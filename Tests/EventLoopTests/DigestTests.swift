@@ -1,8 +1,9 @@
+import TestSupport
 import Testing
 
 @testable import EventLoop
 
-@Suite("Digests") struct DigestTests {
+@Suite("Digests", .exclusive) struct DigestTests {
     /// The output of Python's hashlib for this many bytes, around the length of one block.
     @Test(
         "MD5 is correct, for short texts too",

@@ -1,10 +1,11 @@
 import Bytes
 import Glibc
+import TestSupport
 import Testing
 
 @testable import EventLoop
 
-@Suite("TCP keepalive") struct KeepAliveTests {
+@Suite("TCP keepalive", .exclusive) struct KeepAliveTests {
     @Test("a silent client is probed after 15 s, and given up after ten minutes") func clients() throws {
         let listening = try ListeningSocket(on: SocketAddress(try #require(IPAddress("127.0.0.1")), port: 0))
         func option(_ name: Int32) -> Int32 {

@@ -1,9 +1,10 @@
 import Glibc
+import TestSupport
 import Testing
 
 @testable import EventLoop
 
-@Suite("Log writer") struct LogWriterTests {
+@Suite("Log writer", .exclusive) struct LogWriterTests {
     private func writer(_ path: String, bytesMax: Int = 1 << 20) throws -> LogWriter {
         try LogWriter(
             .file(try LogFile(path, syncsEachLine: false)), bytesMax: bytesMax, droppedLine: { Array("dropped \($0)\n".utf8) },
@@ -79,7 +80,7 @@ import Testing
     }
 }
 
-@Suite("Files opened as root", .enabled(if: geteuid() == 0, "it needs root")) struct GuardedFileTests {
+@Suite("Files opened as root", .exclusive, .needsRoot) struct GuardedFileTests {
     private let folder: TemporaryFolder
     private let precious: String
 

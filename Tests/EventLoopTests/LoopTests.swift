@@ -1,9 +1,10 @@
 import Bytes
+import TestSupport
 import Testing
 
 @testable import EventLoop
 
-@Suite("Event loop") struct LoopTests {
+@Suite("Event loop", .exclusive) struct LoopTests {
     @Test("timers fire in order and stop when cancelled") func timersFireInOrderAndStopWhenCancelled() throws {
         let loop = try EventLoop()
         var fired: [String] = []
@@ -131,7 +132,7 @@ import Testing
     }
 }
 
-@Suite("Free ports") struct FreePortTests {
+@Suite("Free ports", .exclusive) struct FreePortTests {
     @Test("each port is free and is handed out only once") func eachPortIsFreeAndIsHandedOutOnlyOnce() throws {
         let loop = try EventLoop()
         let loopback = try #require(Resolver.loopbackV4)

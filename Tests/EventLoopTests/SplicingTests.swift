@@ -1,10 +1,11 @@
 import CLibevent
 import Glibc
+import TestSupport
 import Testing
 
 @testable import EventLoop
 
-@Suite("Input that goes to another socket unread") struct SplicingTests {
+@Suite("Input that goes to another socket unread", .exclusive) struct SplicingTests {
     /// Passes on so many bytes, by splicing where it can.
     private final class Relay: StreamSocketDelegate {
         let target: StreamSocket

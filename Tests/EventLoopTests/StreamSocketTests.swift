@@ -1,4 +1,5 @@
 import Bytes
+import TestSupport
 import Testing
 
 @testable import EventLoop
@@ -60,7 +61,7 @@ struct Pair {
     }
 }
 
-@Suite("StreamSocket") struct StreamSocketTests {
+@Suite("StreamSocket", .exclusive) struct StreamSocketTests {
     @Test("input is received, and output is sent at the end of the turn") func inputIsReceivedAndOutputIsSentAtTheEndOfTheTurn() throws {
         let pair = try Pair()
         pair.recorder.onReceive = { socket, bytes in socket.send(bytes) }

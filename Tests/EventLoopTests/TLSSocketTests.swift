@@ -1,4 +1,5 @@
 import Bytes
+import TestSupport
 import Testing
 
 @testable import EventLoop
@@ -68,7 +69,7 @@ struct SecurePair {
     }
 }
 
-@Suite("TLS sockets") struct TLSSocketTests {
+@Suite("TLS sockets", .exclusive, .needs("openssl")) struct TLSSocketTests {
     @Test("both ends open after the handshake and exchange data") func bothEndsOpenAfterTheHandshakeAndExchangeData() throws {
         let pair = try SecurePair()
         let socket = pair.connect()
@@ -154,7 +155,7 @@ struct SecurePair {
     }
 }
 
-@Suite("TLS versions and ciphers") struct TLSStrengthTests {
+@Suite("TLS versions and ciphers", .exclusive, .needs("openssl")) struct TLSStrengthTests {
     private func connects(_ client: TLSStrength, to server: TLSStrength) throws -> Bool {
         let pair = try SecurePair(serverStrength: server, clientStrength: client)
         let socket = pair.connect()

@@ -1,11 +1,12 @@
 import Bytes
 import CLibevent
 import Glibc
+import TestSupport
 import Testing
 
 @testable import EventLoop
 
-@Suite("Unix sockets") struct UnixSocketTests {
+@Suite("Unix sockets", .exclusive) struct UnixSocketTests {
     private let folder: TemporaryFolder
     private let loop: EventLoop
 

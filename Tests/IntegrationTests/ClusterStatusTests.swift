@@ -1,6 +1,7 @@
 import EventLoop
 import Foundation
 import LocalCluster
+import TestSupport
 import Testing
 
 extension RealServers {
@@ -66,7 +67,7 @@ extension RealServers {
             }
         }
 
-        @Test("a name that leads to all nodes, as that of a headless service does, is none of them", arguments: [1, 3])
+        @Test("a name that leads to all nodes, as that of a headless service does, is none of them", .needsRoot, arguments: [1, 3])
         func sharedSeedName(addressesAtFirst: Int) throws {
             let folder = try TemporaryFolder(prefix: "mastergate-test")
             let (port, busPort) = (try FreePort.next(), try FreePort.next())

@@ -2,11 +2,15 @@ import EventLoop
 import Foundation
 import LocalCluster
 import RESP
+import TestSupport
 import Testing
 
 /// The parent of all suites that start real servers. Within a process they run one after another: they block their thread, and share
-/// its environment and its alarm. `Tests/Tools/run-tests.py` runs several processes side by side.
-@Suite("Real servers", .serialized, .endedIfItHangs, StallsIgnored()) struct RealServers {}
+/// its environment. `Tests/Tools/run-tests.py` runs several processes side by side.
+@Suite(
+    "Real servers", .serialized, .exclusive, .endedIfItHangs, StallsIgnored(), .needsRedis(isInstalled: RedisProgram.isInstalled),
+    .needs("redis-cli", "curl", "openssl", "python3"))
+struct RealServers {}
 
 /// After a stall of its own, Mastergate holds all commands. On a busy machine that would happen by chance, so every Mastergate that a
 /// test starts inherits a long limit. A test of stalls overrides the limit by a flag.

@@ -2,6 +2,7 @@ import EventLoop
 import Foundation
 import LocalCluster
 import RESP
+import TestSupport
 import Testing
 
 extension RealServers {
@@ -124,7 +125,7 @@ extension RealServers {
             #expect(open < 200)
         }
 
-        @Test("with --group alone the process drops all its other groups", .enabled(if: getuid() == 0, "it needs root"))
+        @Test("with --group alone the process drops all its other groups", .needsRoot)
         func withGroupAloneTheProcessDropsAllItsOtherGroups() throws {
             let redis = try RedisServer()
             let proxy = try MastergateProcess(

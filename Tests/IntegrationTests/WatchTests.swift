@@ -2,6 +2,7 @@ import EventLoop
 import Foundation
 import LocalCluster
 import RESP
+import TestSupport
 import Testing
 
 extension RealServers {
@@ -40,7 +41,8 @@ extension RealServers {
             }
         }
 
-        @Test("a name with several addresses counts as several sentinels") func aNameWithSeveralAddressesCountsAsSeveralSentinels() throws {
+        @Test("a name with several addresses counts as several sentinels", .needsRoot)
+        func aNameWithSeveralAddressesCountsAsSeveralSentinels() throws {
             let cluster = try LocalCluster.started { $0.sentinelHosts = ["127.0.0.1", "127.0.0.2", "127.0.0.3"] }
             // The proxy gets its own hosts file in a mount namespace; the machine's file is not changed.
             let hosts = try cluster.folder.write(

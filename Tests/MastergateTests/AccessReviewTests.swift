@@ -1,9 +1,10 @@
 import Access
 import HTTPFrontend
 import Settings
+import TestSupport
 import Testing
 
-@Suite("Warnings about access") struct AccessReviewTests {
+@Suite("Warnings about access", .exclusive) struct AccessReviewTests {
     private static let network = "client.allow: [10.0.0.0/8]\n"
     private static let shop = "pools.data.servers: r:1\nservices: {shop: {routes: [{pool: data}], client: {password: secret}}}\n"
 

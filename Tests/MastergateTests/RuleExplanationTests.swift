@@ -1,9 +1,10 @@
+import TestSupport
 import Testing
 
 @testable import Settings
 @testable import mastergate
 
-@Suite("rules explain") struct RuleExplanationTests {
+@Suite("rules explain", .exclusive) struct RuleExplanationTests {
     private struct NoSuchFile: Error {}
 
     private func load(_ text: String, asDocument: Bool) throws -> Settings {

@@ -1,11 +1,12 @@
 import ArgumentParser
 import EventLoop
 import Settings
+import TestSupport
 import Testing
 
 @testable import mastergate
 
-@Suite("Command-line options") struct SettingsOptionsTests {
+@Suite("Command-line options", .exclusive) struct SettingsOptionsTests {
     /// All flags in one test, because ArgumentParser takes a fifth of a second for this many options in a debug build.
     @Test("every setting has a flag") func everySettingHasAFlag() throws {
         let options = try RunCommand.parse(SettingKey.all.flatMap { ["--" + $0.flag, $0.path] })

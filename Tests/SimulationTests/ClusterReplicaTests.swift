@@ -3,7 +3,7 @@ import Testing
 @testable import Proxy
 @testable import Watch
 
-@Suite("The real proxy confirms writes in a cluster") struct ClusterReplicaTests {
+@Suite("The real proxy confirms writes in a cluster", .simulated) struct ClusterReplicaTests {
     @Test("a dead replica delays writes by half a second, by whichever name it is known", arguments: 0..<6 as Range<UInt64>)
     func deadReplica(seed: UInt64) throws {
         try World.run(seed: seed) { world in

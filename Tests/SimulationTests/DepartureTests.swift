@@ -1,6 +1,6 @@
 import Testing
 
-@Suite("Clients that have gone") struct DepartureTests {
+@Suite("Clients that have gone", .simulated) struct DepartureTests {
     @Test("the rest of a pipeline runs after a reset, unless it has to wait", arguments: [20, 800]) func reset(freezeMilliseconds: Int) throws {
         try World.run { world in
             let client = PlainClient(of: try world.startProxy(), in: world)

@@ -9,7 +9,7 @@ import Testing
 @testable import Watch
 
 /// One situation each, with the real proxy on the virtual clock.
-@Suite("The real proxy in single situations") struct FailoverTests {
+@Suite("The real proxy in single situations", .simulated) struct FailoverTests {
     @Test("a write waits for the successor of a killed master, which is served before its leader says +switch-master") func killedMaster() throws {
         try play { scene in
             scene.world.servers[0].crash()

@@ -4,7 +4,7 @@ import Testing
 @testable import Proxy
 @testable import Watch
 
-@Suite("The real proxy finishes a change of master") struct FinishedChangeTests {
+@Suite("The real proxy finishes a change of master", .simulated) struct FinishedChangeTests {
     @Test("a planned failover disconnects the direct clients of the former master", arguments: ["redis", "mastergate"])
     func directClient(leader: String) throws {
         let prepare = { (world: World) in world.flags["failover-leader"] = leader }

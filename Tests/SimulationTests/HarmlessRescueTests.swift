@@ -4,7 +4,7 @@ import Testing
 
 /// Each seed is a restart of the master beside an operator's routine work. It runs twice, and the run without the rescue is the judge.
 /// `STORMS=400` runs more seeds.
-@Suite("The rescue is never worse than none") struct HarmlessRescueTests {
+@Suite("The rescue is never worse than none", .simulated) struct HarmlessRescueTests {
     private struct Plan {
         let confirms: Bool
         let hasAppendOnlyFile: Bool

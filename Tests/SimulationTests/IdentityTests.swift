@@ -7,7 +7,7 @@ import Testing
 @testable import Proxy
 @testable import Watch
 
-@Suite("The real proxy knows servers, not addresses") struct IdentityTests {
+@Suite("The real proxy knows servers, not addresses", .simulated) struct IdentityTests {
     /// Starts a further proxy, and returns the server that runs its first write in time.
     private func firstWrite(in world: World, within milliseconds: Int) throws -> (server: ModelRedis?, proxy: VirtualProxy) {
         let proxy = try world.startProxy()

@@ -4,7 +4,7 @@ import Testing
 @testable import Proxy
 @testable import Watch
 
-@Suite("What an idle instance costs") struct IdleCostTests {
+@Suite("What an idle instance costs", .simulated) struct IdleCostTests {
     /// Returns how often `servers` get each command while `body` runs.
     private func commands(at servers: some Sequence<ModelRedis>, during body: () -> Void) -> [String: Int] {
         for server in servers { server.commandCounts = [:] }

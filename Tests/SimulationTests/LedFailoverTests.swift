@@ -6,7 +6,7 @@ import Testing
 @testable import Watch
 
 /// Up to three real proxies with `failover.leader: mastergate`. `STORMS=200` tries more seeds, and `STORM_SEED=7` prints all that happens in one.
-@Suite("The real proxy leads failovers") struct LedFailoverTests {
+@Suite("The real proxy leads failovers", .simulated) struct LedFailoverTests {
     enum Cause: CaseIterable { case crash, shutdown, planned, instantRestart }
     enum Calm: CaseIterable { case frozen, cutOff, reset, killedClients, replicasBehind, noMajority, missingRight, paused, withoutSetting }
 

@@ -1,7 +1,7 @@
 import RESP
 import Testing
 
-@Suite("New clients beside links that are gone or silent") struct NewClientTests {
+@Suite("New clients beside links that are gone or silent", .simulated) struct NewClientTests {
     @Test("after a firewall has forgotten all connections, new clients are served as soon as the watch is back") func forgottenLinks() throws {
         try play { scene in
             func visit() -> Int { PlainClient(of: scene.proxy, in: scene.world).call("RPUSH", "visits", "\(scene.proxy.acceptedCount)").milliseconds }

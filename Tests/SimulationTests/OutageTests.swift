@@ -5,7 +5,7 @@ import Testing
 @testable import Watch
 
 /// What clients meet while the master is gone, and right after, with the real proxy on the virtual clock.
-@Suite("Outages") struct OutageTests {
+@Suite("Outages", .simulated) struct OutageTests {
     private static let holdMilliseconds = 3000
 
     private func withProxy(flags: [String: String] = [:], _ body: (World, VirtualProxy) throws -> Void) throws {

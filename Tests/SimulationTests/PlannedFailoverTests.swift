@@ -4,7 +4,7 @@ import Testing
 @testable import Proxy
 @testable import Watch
 
-@Suite("The real proxy moves the master when an operator asks") struct PlannedFailoverTests {
+@Suite("The real proxy moves the master when an operator asks", .simulated) struct PlannedFailoverTests {
     /// Asks for a failover. Returns the reason of its failure, or nil if the master has moved.
     private func failOver(_ scene: Scene) throws -> String? {
         var outcome: FailoverOutcome?

@@ -1,13 +1,15 @@
 import Bytes
 import LocalCluster
 import RESP
+import TestSupport
 import Testing
 
 @testable import EventLoop
 @testable import Sentinel
 
 /// Real Redis judges the model.
-@Suite("The model beside real sentinels") struct RealSentinelTests {
+@Suite("The model beside real sentinels", .simulated, .exclusive, .needsRedis(isInstalled: RedisProgram.isInstalled))
+struct RealSentinelTests {
     /// A connection to a sentinel of either kind.
     private struct Line {
         let send: ([String]) throws -> Void

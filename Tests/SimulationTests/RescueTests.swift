@@ -2,7 +2,7 @@ import RESP
 import Testing
 
 /// A master comes to lack confirmed writes, and up to three real proxies must have it replaced.
-@Suite("The real proxy rescues confirmed writes") struct RescueTests {
+@Suite("The real proxy rescues confirmed writes", .simulated) struct RescueTests {
     enum Fault: CaseIterable { case stalePromotion, stalePromotionOfTheLastReplica, longLoading, shortLoading, oldSnapshot, shortLog, emptyRestart }
     enum Restart: CaseIterable { case fromLog, fromLongLog, fromFreshSnapshot, fromLargeSnapshot }
     enum Weakness { case noRescue, noFence }

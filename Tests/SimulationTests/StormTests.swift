@@ -3,7 +3,7 @@ import TestSupport
 import Testing
 
 /// The real proxy in seeded worlds with random faults. ``Storm`` and its judges have the rules. ``Seeds`` says how to run more.
-@Suite("The real proxy in storms") struct StormTests {
+@Suite("The real proxy in storms", .simulated) struct StormTests {
     private static let environment = ProcessInfo.processInfo.environment
     private static let seeds = Seeds.range(count: 40)
 

@@ -6,7 +6,7 @@ import Testing
 @testable import Watch
 
 /// The findings of the real proxy in random layouts, judged by the loss of the master's machine. `STORMS=500` tries more layouts.
-@Suite("Findings are judged by failovers") struct SurvivalTests {
+@Suite("Findings are judged by failovers", .simulated) struct SurvivalTests {
     private static let seedCount = ProcessInfo.processInfo.environment["STORMS"].flatMap(UInt64.init) ?? 16
 
     private static func layout(seed: UInt64) -> World.Layout {

@@ -1,6 +1,6 @@
 import Testing
 
-@Suite("Timeouts of clients") struct TimeoutTests {
+@Suite("Timeouts of clients", .simulated) struct TimeoutTests {
     @Test("a client is not idle while its command or its subscription waits for a master") func heldClients() throws {
         try World.run { world in
             let proxy = try world.startProxy(["listen-idle-timeout": "500ms"])

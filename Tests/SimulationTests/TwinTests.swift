@@ -1,7 +1,7 @@
 import Testing
 
 /// Each seed is an ``Incident``. It runs twice, and the twin, in which Mastergate neither leads nor rescues, is the judge.
-@Suite("Mastergate's actions are never worse than none") struct TwinTests {
+@Suite("Mastergate's actions are never worse than none", .simulated) struct TwinTests {
     private static let seeds = Seeds.range(count: 16)
 
     private let exceptions = ExceptionCounts()

@@ -3,7 +3,7 @@ import Testing
 
 @testable import Proxy
 
-@Suite("Web clients in failovers") struct WebClientTests {
+@Suite("Web clients in failovers", .simulated) struct WebClientTests {
     /// A client that no judge follows.
     private final class Client<Way: ClientWay> {
         let way: Way

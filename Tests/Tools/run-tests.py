@@ -32,8 +32,7 @@ from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parents[2]
 SERVER_TARGET = "IntegrationTests"
-# These use sockets and timers, though no server. Their tests run one after another: they share the umask, and a child of one would keep the
-# sockets of another open.
+# These use sockets and timers, though no server, so the lowest priority would starve them.
 TIMED_TARGETS = {"EventLoopTests", "MastergateTests", "UpstreamTests"}
 # Each of its suites is a job, so that they share the cores and the short ones report first.
 SIMULATION_TARGET = "SimulationTests"

@@ -1,10 +1,11 @@
 import Forwarding
 import Routing
+import TestSupport
 import Testing
 
 @testable import Upstream
 
-@Suite("The dispatcher") struct DispatcherTests {
+@Suite("The dispatcher", .exclusive) struct DispatcherTests {
     @Test("clients share a link, and each gets its own replies") func shared() throws {
         let loop = try MemoryLoop()
         let (one, other) = (loop.client(of: loop.context.pools[0]), loop.client(of: loop.context.pools[0]))

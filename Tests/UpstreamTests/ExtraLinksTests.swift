@@ -1,9 +1,10 @@
 import Forwarding
+import TestSupport
 import Testing
 
 @testable import Upstream
 
-@Suite("Extra links") struct ExtraLinksTests {
+@Suite("Extra links", .exclusive) struct ExtraLinksTests {
     private static let largeWrite = "SET k " + String(repeating: "x", count: 17 << 10)
 
     private let loop: MemoryLoop
