@@ -5,6 +5,7 @@ import Glibc
 import LocalCluster
 import RESP
 import Synchronization
+import TestSupport
 import Testing
 
 extension RealServers {
@@ -203,6 +204,18 @@ extension RealServers {
             #expect(answer.status == 409)
             #expect(answer.text.contains("is paused: resume first; this process goes on"))
             #expect(try put("/resume").status == 200)
+            #expect(try proxy.resp().command("PING") == .simpleString("PONG"))
+        }
+
+        @Test("process 1 refuses the upgrade, because its container would end", .needsRoot) func processOneRefusesTheUpgrade() throws {
+            let redis = try RedisServer()
+            let proxy = try MastergateProcess(
+                executable: Program.path, ["--upstream", "127.0.0.1:\(redis.port)"], in: redis.folder,
+                launcher: ["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"])
+            try proxy.awaitReady()
+            let answer = try proxy.order("/upgrade")
+            #expect(answer.status == 409)
+            #expect(answer.text.contains("process 1"))
             #expect(try proxy.resp().command("PING") == .simpleString("PONG"))
         }
 
