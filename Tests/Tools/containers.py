@@ -2,7 +2,7 @@
 """docker/ for real, by podman: the image is built with docker/Dockerfile, docker/compose.yaml is started and mistreated, and
 systemd runs the units of docker/systemd in a container.
 
-    make containers           # about five minutes the first time, two later; root is needed
+    make containers           # about 25 minutes, most of them for the image; root is needed
 
 What the registries would give is made here by debootstrap: a Debian that is as bare as debian:bookworm-slim, the same with
 conda-forge's Redis in the manifests' version (by micromamba) for redis:…, and the same with this machine's Swift toolchain for swift:…
@@ -18,7 +18,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 PLACE = os.path.join(ROOT, '.build', 'containers')
 COMPOSE = os.path.join(PLACE, 'compose', 'bin', 'podman-compose')
 DEBIAN, REDIS, SWIFT, SYSTEMD, IMAGE = ('localhost/' + name for name in ('debian:bookworm-slim', 'redis:' + image_contents.redis_tag(), 'swift:bookworm', 'systemd:bookworm', 'mastergate:latest'))
-RESP_PORT, HTTP_PORT, SUBNET = 16379, 17379, '172.30.80'
+RESP_PORT, HTTP_PORT, ADMIN_PORT, SUBNET = 16379, 17379, 19379, '172.30.80'
 # The size includes 12 MB of symbols, which resolve the backtrace of a crash.
 SIZE_MAX_MB, MEMORY_MAX_MB, FIRST_ANSWER_MAX_MS = 52, 20, 300
 SERVERS, SENTINELS = ['redis-1', 'redis-2', 'redis-3'], ['sentinel-1', 'sentinel-2', 'sentinel-3']
@@ -49,7 +49,7 @@ def settings():
             file.write(text)
     os.environ.update(CONTAINERS_CONF=PLACE + '/containers.conf', CONTAINERS_STORAGE_CONF=PLACE + '/storage.conf', REDIS_IMAGE=REDIS,
                       MASTERGATE_IMAGE=IMAGE, RESP_PORT=str(RESP_PORT), HTTP_PORT=str(HTTP_PORT), SUBNET=SUBNET,
-                      CLUSTER_RESP_PORT=str(RESP_PORT), CLUSTER_HTTP_PORT=str(HTTP_PORT), ADMIN_PORT='19379', CLUSTER_ADMIN_PORT='19379')
+                      CLUSTER_RESP_PORT=str(RESP_PORT), CLUSTER_HTTP_PORT=str(HTTP_PORT), ADMIN_PORT=str(ADMIN_PORT), CLUSTER_ADMIN_PORT=str(ADMIN_PORT))
     if not os.path.exists(COMPOSE):
         venv.create(os.path.join(PLACE, 'compose'), with_pip=True, symlinks=True)
         run(os.path.join(PLACE, 'compose', 'bin', 'pip'), 'install', '-q', '--disable-pip-version-check', 'podman-compose==1.6.0')
@@ -256,6 +256,19 @@ def check_container(is_tuned):
     tell('Mastergate: %.1f MB of memory, user 10001, no capability, read-only, healthy' % memory)
 
 
+def check_browsers():
+    def status(port, path, headers):
+        connection = http.client.HTTPConnection('127.0.0.1', port, timeout=30)
+        connection.request('GET', path, headers=headers)
+        return connection.getresponse().status
+
+    assert status(ADMIN_PORT, '/', {'Accept': 'text/html'}) == 200
+    assert status(HTTP_PORT, '/SET/foreign/1', {'Host': 'other.example', 'Origin': 'http://other.example'}) == 421
+    assert status(HTTP_PORT, '/SET/foreign/1', {'Origin': 'http://other.example'}) == 403
+    assert redis_cli('EXISTS', 'foreign') == '0'
+    tell('the status page opens, and foreign web pages are refused')
+
+
 def check_first_answer(is_tuned):
     """From the start of the process to the first answer, with sentinels that answer: of new containers beside the set-up."""
     hosts = [word for i in (1, 2, 3) for word in ('--add-host', 'redis-%d:%s.1%d' % (i, SUBNET, i), '--add-host', 'sentinel-%d:%s.2%d' % (i, SUBNET, i))]
@@ -299,6 +312,7 @@ def scenarios(is_tuned):
     check_redis_version()
     check_container(is_tuned)
     check_findings('mastergate')
+    check_browsers()
     check_first_answer(is_tuned)
     wait('everybody', is_whole)
 
