@@ -68,6 +68,10 @@ passwords:
 #     # the externalTrafficPolicy Cluster: they connect directly too, with a node's address.
 #     acl: ["+* -@admin -flushall -flushdb -swapdb -config -acl", "direct=10.0.0.0/8 +*"]
 #     token_rights: narrow
+#   client:
+#     # A pod that connects directly looks like a controller that names no client, which causes a warning.
+#     # Leave this out if no pod connects directly.
+#     accepted_gaps: [http.trusted_proxies]
 settings: {}
 extraArgs: []
 extraEnv: []
