@@ -3,6 +3,8 @@ import Testing
 @testable import Watch
 
 @Suite("The log of a failover", .simulated) struct FailoverLogTests {
+    private func log(of world: World) -> [String] { world.timeline.trace.filter { $0.contains(" proxy: ") } }
+
     private func logOfCrash(in scene: Scene) -> [String] {
         let before = scene.world.timeline.trace.count
         scene.world.servers[0].crash()
@@ -21,6 +23,24 @@ import Testing
                 #expect(lines.count { $0.contains("said=\(step)") } == 1, "\(lines)")
             }
             #expect(lines.count <= 24 && lines.allSatisfy { $0.count < 1000 }, "\(lines)")
+        }
+    }
+
+    @Test("an outage that lasts adds no lines", arguments: [true, false]) func lastingOutage(hasSentinels: Bool) throws {
+        try World.run { world in
+            if !hasSentinels {
+                world.flags = ["upstream": "redis0:6379"]
+            }
+            _ = try world.startProxy()
+            world.timeline.run(for: 2000)
+            world.servers[0].crash()
+            world.sentinels[0].crash()
+            world.sentinels[1].crash()
+            world.timeline.run(for: 20_000)
+            let lines = log(of: world)
+            #expect(lines.count { $0.contains("sentinel not usable") } == (hasSentinels ? 2 : 0), "\(lines)")
+            world.timeline.run(for: 25_000)
+            #expect(log(of: world).dropFirst(lines.count) == [])
         }
     }
 

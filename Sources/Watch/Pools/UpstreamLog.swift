@@ -15,14 +15,15 @@ struct UpstreamLog {
 
     init(_ context: WatchContext) { self.context = context }
 
-    /// Logs why a server cannot be used: once, and again if the reason changes or persists. Returns the words if it has logged them.
+    /// Logs why a server cannot be used: each reason once, and its repeats at `debug`. Returns the words if it has logged them.
     mutating func noteTrouble(of server: Endpoint, _ failure: ServerFailure) -> String? {
         let now = context.loop.nowMilliseconds
         let contact = context.serverContact.unproven(context.observers[server]?.address == nil)
         let words = ContactFault(failure, contact)?.description ?? failure.description
         if let last = troubles[server], last.words == words, now - last.loggedAt < Self.reminderMilliseconds { return nil }
+        let level: Logger.Level = troubles[server]?.words == words ? .debug : .warning
         troubles[server] = (words, now)
-        context.log.warning("upstream does not answer", metadata: ["upstream": "\(server)", "error": "\(words)", "words": "\(failure)"])
+        context.log.log(level: level, "upstream does not answer", metadata: ["upstream": "\(server)", "error": "\(words)", "words": "\(failure)"])
         return words
     }
 

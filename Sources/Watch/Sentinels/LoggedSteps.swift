@@ -7,6 +7,7 @@ final class LoggedSteps {
     private static let details: Set<String> = [
         "+new-epoch", "+try-failover", "+vote-for-leader", "+failover-state-select-slave", "+selected-slave", "+failover-state-send-slaveof-noone",
         "+failover-state-reconf-slaves", "+slave-reconf-sent", "+slave-reconf-inprog", "+slave-reconf-done", "+config-update-from", "+slave",
+        "-odown",
     ]
     private static let repetitionMilliseconds: Int = 10_000
 
@@ -15,6 +16,9 @@ final class LoggedSteps {
 
     func level(for event: SentinelEvent, now: Int) -> Logger.Level {
         guard !Self.details.contains(event.name) else { return .debug }
+        // The findings `sentinel-down` and `dead-sentinels` report this.
+        let isAboutSilentPeer: Bool = ["+sdown", "-sdown"].contains(event.name) && event.details.hasPrefix("sentinel ")
+        guard !isAboutSilentPeer else { return .debug }
         let isAboutSentinel: Bool = event.masterName == nil
         guard !isAboutSentinel else { return .info }
         // Each sentinel appends its own count of votes, as in "#quorum 3/2".

@@ -5,7 +5,7 @@ import Logging
 import Logs
 import Servers
 
-/// Logs problems with sentinels. Each is logged once, with the setting to check, and then from time to time with a count.
+/// Logs problems with sentinels. Each is a warning once, with the setting to check. Its repeats are counted at `debug`.
 struct SentinelTroubles {
     /// How often a persistent problem is logged, in milliseconds.
     private static let reminderMilliseconds = 10_000
@@ -33,18 +33,20 @@ struct SentinelTroubles {
         if var trouble = standing[address], trouble.words == words || (trouble.cause != nil && (cause == nil || failure.isConsequence)) {
             trouble.repetitions += 1
             if now - trouble.loggedAt >= Self.reminderMilliseconds {
-                context.log.warning(
+                context.log.debug(
                     "sentinel still not usable", metadata: ["sentinel": "\(address)", "error": "\(trouble.words)", "times": "\(trouble.repetitions)"])
                 (trouble.loggedAt, trouble.repetitions) = (now, 0)
             }
             standing[address] = trouble
             return false
         }
+        // A sentinel that dies first closes its connections, and then refuses new ones.
+        let isSameOutage: Bool = standing[address] != nil && failure.isAboutReach
         standing[address] = Trouble(words: words, cause: cause, loggedAt: now)
         guard pace.takes(now: now) else { return false }
         var metadata: Logger.Metadata = ["sentinel": "\(address)", "error": "\(words)"]
         if cause != nil, !failure.isConsequence { metadata["words"] = "\(failure.description.prefix(Self.textMax))" }
-        context.log.warning("sentinel not usable", metadata: metadata)
+        context.log.log(level: isSameOutage ? .debug : .warning, "sentinel not usable", metadata: metadata)
         return true
     }
 
