@@ -44,6 +44,16 @@ import Testing
         }
     }
 
+    @Test("the line about a majority counts the silent sentinels too") func knownSentinels() throws {
+        try World.run { world in
+            world.sentinels[0].crash()
+            _ = try world.startProxy()
+            world.timeline.run(for: 2000)
+            let line = try #require(log(of: world).first { $0.contains("a majority of sentinels answers") })
+            #expect(line.contains("answering=2") && line.contains("known=3"), "\(line)")
+        }
+    }
+
     @Test("a trouble right after a failover does not count that failover's commands") func separateCounts() throws {
         try play {
             $0.flags["failover-hold"] = "300ms"

@@ -380,10 +380,10 @@ final class MasterWatch: PoolWatch, MasterFinder {
                         "needed": "\(agreement.majority)",
                         "policy": "\(context.refusesWithoutMajority ? "refuse" : "serve")",
                     ])
-            case .quorumReached(let answering, let known):
+            case .quorumReached(let answering, _):
                 context.log.info(
                     "a majority of sentinels answers",
-                    metadata: ["master": "\(name)", "answering": "\(answering)", "known": "\(known)"])
+                    metadata: ["master": "\(name)", "answering": "\(answering)", "known": "\(sentinels.monitors(of: name).count)"])
             case .contradicted(let sentinel, let claim):
                 noteContradiction(sentinel, claim)
                 publishIfChanged()
