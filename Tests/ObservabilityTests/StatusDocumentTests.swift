@@ -168,6 +168,18 @@ import Testing
         #expect(svg.contains("cy=\"89\" r=\"4\" class=\"mark\"><title>100 ms, mastergate: commands wait"))
     }
 
+    @Test("the labels at the edges of the diagram stand at their marks")
+    func labelsAtEdges() throws {
+        var timeline = FailoverTimeline()
+        _ = timeline.sign("the master does not answer", from: "mastergate", master: "10.0.0.3:6379", now: 1000, wallMilliseconds: 5)
+        timeline.note("+promoted-slave", from: "sentinel s1", now: 6000)
+        let elements = FailoverPicture.svg(try #require(timeline.current)).split(separator: "<")
+        let marks = elements.filter { $0.hasPrefix("circle") }.map { $0.split(separator: "\"")[1] }
+        let labels = elements.filter { $0.contains("class=\"step\"") }.map { $0.split(separator: "\"") }
+        #expect(labels.map { $0[1] } == marks)
+        #expect(labels.map { $0.suffix(2).joined() } == ["start>no answer", "end>promoted"])
+    }
+
     @Test("the history covers a quarter of an hour, and a step holds what was counted during it")
     func history() {
         var history = TrafficHistory()

@@ -85,14 +85,25 @@ package enum FailoverPicture {
         for step in mainSteps {
             guard let entry = record.entries.first(where: { $0.text.hasPrefix(step.prefix) }) else { continue }
             let lane: Int = lane(of: entry)
-            let halfWidth: Int = step.label.count * letterWidth / 2
-            let middle: Int = min(max(x(entry.milliseconds), left + halfWidth), width - halfWidth)
-            let span: Range<Int> = middle - halfWidth..<middle + halfWidth
+            let mark: Int = x(entry.milliseconds)
+            let (anchor, span): (String, Range<Int>) = placement(of: step.label, at: mark)
             guard !taken.contains(where: { $0.lane == lane && $0.span.overlaps(span) }) else { continue }
             taken.append((lane, span))
-            svg += "<text x=\"\(middle)\" y=\"\(laneHeight * lane + 12)\" class=\"step\" text-anchor=\"middle\">\(step.label)</text>"
+            svg += "<text x=\"\(mark)\" y=\"\(laneHeight * lane + 12)\" class=\"step\" text-anchor=\"\(anchor)\">\(step.label)</text>"
         }
         return svg
+    }
+
+    /// Near an edge, a label begins or ends at its mark, so that it stays there in every font.
+    private static func placement(of label: String, at mark: Int) -> (anchor: String, span: Range<Int>) {
+        let length: Int = label.count * letterWidth
+        if mark - length / 2 < left {
+            return ("start", mark..<mark + length)
+        }
+        if mark + length / 2 > width {
+            return ("end", mark - length..<mark)
+        }
+        return ("middle", mark - length / 2..<mark + length / 2)
     }
 
     private static func time(_ milliseconds: Int) -> String { DurationText.short(milliseconds: milliseconds) }
