@@ -349,7 +349,7 @@ class Test:
     def is_excused(self, answer):
         """Where connections are killed, a client may hear that."""
         text = repr(answer)
-        return self.options.losses and any(word in text for word in ('UNKNOWN', 'NOMASTER', 'EXECABORT'))
+        return self.options.losses and any(word in text for word in ('UNKNOWN', 'NOMASTER', 'EXECABORT', 'whether the command was run is unknown'))
 
     def witness(self, number):
         rnd = random.Random(self.options.seed * 2000 + number)
@@ -408,7 +408,8 @@ class Test:
                 client.close()
                 text = '<http %d:%d>' % (number, count)
                 answer = post(self.http, '/pipeline', json.dumps([['ECHO', text], ['GET', 'where']]).encode(), 10)
-                if json.loads(answer) != [{'result': text}, {'result': 'database 0'}] and not self.is_excused(answer):
+                results, expected = json.loads(answer), [{'result': text}, {'result': 'database 0'}]
+                if len(results) != len(expected) or any(got != right and not self.is_excused(got) for got, right in zip(results, expected)):
                     return self.fail('a batch is answered %r' % answer[:200])
             except (OSError, EOFError, ValueError) as error:
                 if not self.options.losses:
