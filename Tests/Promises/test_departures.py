@@ -5,10 +5,12 @@ import socket
 import struct
 
 from clients import CLOSED, HTTP, RESP2, RESP3
-from matrix import expect, expect_equal, promise
+from matrix import expect, expect_equal, needs_version, promise
 from processes import eventually, wait_until
+from servers import WATCHER
 from stages import CALM, CONFIRMED
 from test_blocking import block
+from test_observer import Rig, alone
 from topologies import OneServer
 
 
@@ -42,6 +44,36 @@ def test_half_closed_pop_gets_its_element(cell):
 @promise(CONFIRMED, [RESP2], without=["single"])
 def test_half_closed_confirmed_pop_gets_its_element(cell):
     expect_element_after_half_close(cell, cell.gate({"writes.confirm": "replicas"}))
+
+
+@promise(CONFIRMED, [RESP2], without=["single"])
+def test_half_closed_confirmed_pop_needs_no_marker(cell):
+    master = cell.home.master.direct
+    # The watch then cannot read the marker of a link that has ended.
+    master.must("ACL", "SETUSER", WATCHER[0], "-client")
+    try:
+        gate = cell.own_gate({"writes.confirm": "replicas", "redis.watch_user": WATCHER[0], "redis.watch_password": WATCHER[1]})
+        expect_element_after_half_close(cell, gate)
+    finally:
+        master.must("ACL", "SETUSER", WATCHER[0], "+@all")
+
+
+@alone()
+def test_half_closed_pop_that_awaits_its_replica_outlives_the_master(cell):
+    needs_version(7, 0, feature="PEXPIRETIME")
+    with Rig(cell) as rig:
+        home = rig.start("watched", replicas=2)
+        client = rig.serve({"writes.confirm": "replicas"})
+        client.must("RPUSH", "jobs", "first", "second")
+        client.must("BLPOP", "jobs", 0)
+        with home.frozen_replicas():
+            send_and_half_close(client, ["BLPOP", "jobs", 0])
+            wait_until(lambda: home.master.direct.must("LLEN", "jobs") == 0, "the pop has run")
+            # Redis has sent all of its former turn once it answers again.
+            home.master.direct.must("PING")
+            home.master.kill()
+        home.replace_master()
+        expect_equal(client.receive(), ["jobs", "second"], "BLPOP")
 
 
 @promise(CALM, [RESP2])

@@ -57,6 +57,8 @@ public final class UpstreamLink: StreamSocketDelegate {
     public private(set) var isUnblocking = false
     public private(set) var isHalfClosed = false
     private var isHalfCloseDue = false
+    /// Whether the server has closed the half-closed link, and its last replies still wait for the replicas.
+    private(set) var isEndPostponed: Bool = false
     /// The link's id at the server, if a client was told it.
     private var knownID: (id: Int, number: ClientNumber)?
     /// Whether it only checks if Redis serves clients without a password, and is not for any client.
@@ -588,6 +590,10 @@ public final class UpstreamLink: StreamSocketDelegate {
     }
 
     public func streamReachedEnd(_ socket: StreamSocket) {
+        // Once the link has ended, only a marker could release those replies, and not every server can keep or read one.
+        let awaitsRound: Bool = confirmed?.awaitsRound ?? false
+        isEndPostponed = isHalfClosed && awaitsRound
+        guard !isEndPostponed else { return }
         end(isReady ? .lost("closed by the server") : .unreachable("closed by the server"))
     }
 

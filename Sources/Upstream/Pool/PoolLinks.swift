@@ -279,7 +279,7 @@ public final class PoolLinks {
     /// Cuts all links but those that end blocking commands.
     func fence() {
         settledCount = 0
-        for link in Array(all.values) where !link.isUnblocking {
+        for link in Array(all.values) where !link.isUnblocking || link.isEndPostponed {
             pool.counters.linksFenced += 1
             link.fence()
         }

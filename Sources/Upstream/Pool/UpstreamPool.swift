@@ -234,6 +234,8 @@ public final class UpstreamPool {
 
     /// Whether there is a master to send to.
     public var hasRoute: Bool { gate.isOpen }
+    /// Whether the links of the last route have been cut.
+    var isFenced: Bool { !hasRoute && gate.hold == nil }
     var route: MasterRoute? { gate.route }
     /// That of the last route. Each read at a replica asks for it, and must not copy the route.
     private(set) var lastServer: RecentWrites.Server?
@@ -427,7 +429,7 @@ public final class UpstreamPool {
 
     /// Returns whether it led to a node that has left, so long ago that nothing can wait for it.
     private func isFormerNode(now: Int) -> Bool {
-        guard !hasRoute, gate.hold == nil, settings.isClusterNode || settings.isReplica else { return false }
+        guard isFenced, settings.isClusterNode || settings.isReplica else { return false }
         return links.all.isEmpty && waiters.clientCount == 0 && confirmation.isIdle && caches.all.isEmpty
             && outage.hasLasted(holdMilliseconds, now: now)
     }

@@ -49,6 +49,8 @@ final class ConfirmedLink: TurnEndWorker {
     var isBypassed: Bool { bypassedCount > 0 }
     var isSettling: Bool { ending != nil }
     var isWaiting: Bool { journal.isWaiting }
+    /// Whether replies wait for a round that can still come.
+    var awaitsRound: Bool { journal.heldSince != nil && generation == pool.generation && !pool.isFenced }
     var isLate: Bool { isLongAgo(blockedSince) || isLongAgo(journal.heldSince) }
     var isUncountable: Bool { journal.isUncountable }
     var expectsReplies: Bool { journal.expectsReplies }
@@ -132,6 +134,9 @@ final class ConfirmedLink: TurnEndWorker {
     func confirmed(_ ticket: Int) {
         journal.confirmed(ticket)
         passOn()
+        if let link, link.isEndPostponed, let socket = link.socket {
+            link.streamReachedEnd(socket)
+        }
     }
 
     private func passOn() {
