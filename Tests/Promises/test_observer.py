@@ -237,8 +237,17 @@ def test_loading_master_is_called_so(cell, kind):
         master.configuration += ["key-load-delay 5000", "loading-process-events-interval-bytes 1024"]
         master.start()
         rig.expect_readiness(200 if kind == "sharded" else 503, "is loading")
-        reply = client.call("GET", rig.key)
-        expect(is_error(reply, "NOMASTER", "LOADING") and "loading" in str(reply), f"the reply: {reply}")
+
+        def refusal():
+            reply = client.call("GET", rig.key)
+            expect(is_error(reply, "NOMASTER", "LOADING"), f"the reply: {reply}")
+            return str(reply)
+
+        if kind == "sharded":
+            # The workers learn it with the node's next map, one answer later than /readyz.
+            wait_until(lambda: "loading" in refusal(), "the workers know that the master is loading")
+        text = refusal()
+        expect("loading" in text, f"the reply: {text}")
         expect(eventually(lambda: "is loading" in rig.gate.log()), "the log does not say it")
 
 
