@@ -225,6 +225,26 @@ def test_slow_master_is_left_only_for_a_promoted_replica(cell):
             expect_equal(client.call("GET", rig.key), "ours", "the reply")
 
 
+@alone(command=["subscribe", "ssubscribe"])
+def test_new_subscription_waits_for_a_stalled_cluster(cell, command):
+    with Rig(cell) as rig:
+        rig.start("sharded", replicas=0)
+        client = rig.serve(IMPATIENT)
+        client.must("DBSIZE")
+        # An earlier shard channel stays at its master, however slow that is.
+        has_earlier = command == "ssubscribe"
+        if has_earlier:
+            needs_version(7, 0, feature="SSUBSCRIBE")
+            client.must(command, "{news}old")
+        with contextlib.ExitStack() as stall:
+            for shard in rig.layout.shards:
+                stall.enter_context(frozen(shard.master))
+            client.send(command, "{news}")
+            # Longer than commands wait for a subscriber that is being restored.
+            time.sleep(4)
+        expect_equal(client.receive(), [command, "{news}", 2 if has_earlier else 1], "the reply")
+
+
 @alone(kind=list(LAYOUTS))
 def test_loading_master_is_called_so(cell, kind):
     needs_version(7, 0, feature="loading-process-events-interval-bytes")

@@ -199,11 +199,18 @@ final class RoutedSubscriptions {
         guard isActive else { return stop() }
         places.follow(router.session)
         var wanted: [Node: Set<ChannelTopic>] = [:]
+        // The masters that lack a subscription on which the client already relies. Before its confirmation, a client can miss nothing.
+        var lacking: Set<Node> = []
         for topic in table.inOrder where request.map({ $0.isNew || !$0.changed.contains(topic) }) ?? true {
+            let isUnanswered: Bool = request?.changed.contains(topic) ?? false
             for (node, pool) in places.nodes(for: topic) {
                 let heard = table.serverTopic(topic, in: pool)
                 wanted[node, default: []].insert(heard)
-                listener(at: node, in: pool).state.set(heard, isWanted: true)
+                let listener: SubscriberLink = listener(at: node, in: pool)
+                listener.state.set(heard, isWanted: true)
+                if !isUnanswered, !listener.state.isSubscribed(to: heard) {
+                    lacking.insert(node)
+                }
             }
         }
         for (node, listener) in listeners {
@@ -213,7 +220,7 @@ final class RoutedSubscriptions {
             }
             for topic in listener.state.topics where !topics.contains(topic) { listener.state.set(topic, isWanted: false) }
             listener.flush()
-            if !listener.state.isSettled, mustHear(node) { listener.holdBackCommands() }
+            if lacking.contains(node), mustHear(node) { listener.holdBackCommands() }
         }
         if let topics = request?.topics { request?.needs = Set(topics.map(places.neededNodes)) }
         noteDoubt()
