@@ -20,7 +20,7 @@ out where it is not installed. It fails when
 What is enqueued within a second before the kill could be lost with the master, which replicates after it has answered: nothing is then.
 It ends with 1 on such a fault, with 2 when it could not run.
 """
-import argparse, atexit, collections, os, shutil, signal, socket, subprocess, sys, tempfile, threading, time, venv
+import argparse, atexit, collections, os, shutil, signal, socket, subprocess, sys, tempfile, threading, time, urllib.request, venv
 
 from loopback import wait_for
 from backends import SentinelGroup
@@ -251,7 +251,14 @@ def wait_until_done(queues):
         time.sleep(.2)
 
 
-def scenario(queues, cluster, move, is_planned, is_busy):
+def count_links(admin):
+    """The established connections of Mastergate's workers to Redis."""
+    with urllib.request.urlopen('http://127.0.0.1:%d/metrics' % admin, timeout=10) as response:
+        lines = response.read().decode().splitlines()
+    return sum(int(line.split()[-1]) for line in lines if line.startswith('mastergate_upstream_connections{') and 'settling' not in line)
+
+
+def scenario(queues, cluster, admin, move, is_planned, is_busy):
     """A failover, with jobs before, during and after; the number of faults."""
     for queue in queues:
         queue.enqueued, queue.refused, queue.longest = [], [], 0.0
@@ -276,6 +283,8 @@ def scenario(queues, cluster, move, is_planned, is_busy):
         print(move(), flush=True)
     else:
         cluster.servers[old].kill()
+        # A write that leaves before Mastergate has read the end of its link is in flight at the crash, and gets UNKNOWN.
+        wait('Mastergate to lose its links', lambda: count_links(admin) == 0)
         threads = at_once(queues, go_on)
         wait('another master', lambda: cluster.master() != old)
         print('killed %d, new master %d' % (old, cluster.master()), flush=True)
@@ -404,7 +413,7 @@ def move_and_kill(options, names, folder):
         if queue.refused or not queue.is_done():
             raise RuntimeError('%s does not work: %s\n%s' % (queue.name, queue.refused, open(queue.log).read()[-3000:]))
     move = lambda: subprocess.run([options.program, 'failover', '--admin', '127.0.0.1:%d' % admin], capture_output=True, text=True, check=True).stdout.strip()
-    return sum(scenario(queues, cluster, move, is_planned, is_busy) for is_planned in (True, False) for is_busy in (False, True))
+    return sum(scenario(queues, cluster, admin, move, is_planned, is_busy) for is_planned in (True, False) for is_busy in (False, True))
 
 
 def main():
