@@ -16,6 +16,11 @@ struct LinkWorld: ~Copyable {
     private(set) var requestCount = 0
     private(set) var reusedCount = 0
 
+    // The fuzzer compiles this file too, without the other tests' shorthands.
+    private var isEndless: Bool { session.pin?.isEndless ?? false }
+    private var isLinkSpent: Bool { session.pin?.isSpent ?? false }
+    private var replyReading: ReplyReading { session.pin?.replyReading ?? .nothing }
+
     init() { session = ClientSession(SessionRules(limits: RESPLimits(), authentication: nil, transactions: TransactionTrust(isPossible: true))) }
 
     /// Runs the client's input, which arrives in pieces that end at `ends`. Returns the error, or nil.
@@ -84,11 +89,11 @@ struct LinkWorld: ~Copyable {
         case .select(let database, let end):
             // The server has sixteen databases.
             guard database < 16 else { return end }
-            _ = session.selected(database)
+            session.state.database = database
             shared = ModelLink.settled(SessionState(database: database, protocolVersion: session.state.protocolVersion))
             return end
         case .greet(let version, let name, let end):
-            session.greeted(version, name: name)
+            StateChange(protocolVersion: version, name: name).apply(to: &session.state)
             shared = ModelLink.settled(SessionState(database: session.state.database, protocolVersion: version))
             return end
         case .answer(_, let end), .name(_, let end): return end
@@ -142,10 +147,10 @@ struct LinkWorld: ~Copyable {
 
     private mutating func readOwnReplies() {
         var start = 0
-        while start < unread.count, session.isPinned, !session.isEndless {
+        while start < unread.count, session.isPinned, !isEndless {
             let bytes = unread
             guard case .reply(let marker, let end) = framer.advance(bytes.span, from: start) else { break }
-            let reading = session.replyReading
+            let reading = replyReading
             let isRead = reading == .all || reading == .errors && marker == UInt8(ascii: "-")
             let edges = isRead ? ReplyEdges(whole: bytes.span.extracting(start..<end)) : ReplyEdges()
             start = end
@@ -165,7 +170,7 @@ struct LinkWorld: ~Copyable {
     /// Checks that a link is returned or closed once nothing keeps the client on it, and that the client's assumptions are right.
     private mutating func faultOfPin() -> String? {
         guard let link = own, session.isPinned, session.isPinOver else { return nil }
-        let isSpent = session.isLinkSpent
+        let isSpent = isLinkSpent
         let expected = ModelLink.settled(session.state)
         session.unpinned()
         own = nil
