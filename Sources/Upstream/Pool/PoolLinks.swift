@@ -276,7 +276,7 @@ public final class PoolLinks {
         pool.waiters.wakeLater()
     }
 
-    /// Cuts all links but those that end blocking commands.
+    /// Cuts all links but those that still end blocking commands. A link that only awaits its replicas is cut, because no confirmation will come.
     func fence() {
         settledCount = 0
         for link in Array(all.values) where !link.isUnblocking || link.isEndPostponed {
