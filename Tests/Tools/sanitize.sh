@@ -23,6 +23,7 @@ skipped=(
 )
 
 export JOB_SECONDS_MAX=3600
+read -ra swift_flags <<<"${SWIFT_FLAGS:-}"
 
 # The leak sanitizer is off. It takes every side table of a weakly referenced Swift object for lost, with all that the
 # object holds, since Swift keeps the table's address shifted, where a scan for addresses does not see it; and XCTest
@@ -36,7 +37,7 @@ run() {
     rm -rf "$reports"
     mkdir -p "$reports"
     # The linker that is the default warns of a hundred symbols of the sanitizer's own.
-    swift build --build-tests --sanitize="$kind" --scratch-path "$scratch" -Xswiftc -use-ld=lld || return 1
+    swift build --build-tests --sanitize="$kind" --scratch-path "$scratch" -Xswiftc -use-ld=lld "${swift_flags[@]}" || return 1
     if ! grep -q "__${marks[$kind]}_init" "$scratch/debug/mastergate"; then
         echo "$scratch/debug/mastergate is built without the $kind sanitizer" >&2
         return 1
