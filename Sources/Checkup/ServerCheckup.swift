@@ -35,6 +35,7 @@ final class ServerCheckup {
         self.endpoint = endpoint
         self.triesRights = triesRights
         known = ServerEvidence(address: "\(endpoint)")
+        known.awaitsCheckup = true
         interest = context.observers.observe(endpoint, [.information, .role]) { [weak self] in self?.received($0) }
     }
 
@@ -146,6 +147,8 @@ final class ServerCheckup {
         case .lost:
             runningAudit = nil
             known.vitals = nil
+            known.awaitsCheckup = true
+            lastAudit = nil
             hasResult = true
         case .overdue: hasResult = true
         }
@@ -160,6 +163,7 @@ final class ServerCheckup {
         hasResult = true
         guard let audit = runningAudit.take() else { return }
         let isSequel = exchange(&lastAudit, with: audit) != nil
+        known.awaitsCheckup = false
         known.configuration = audit.configuration
         known.missingRights = audit.missingRights.mapValues { $0.filter { !$0.isForHint } }.filter { !$0.value.isEmpty }
         known.hidesRights = audit.hidesRights

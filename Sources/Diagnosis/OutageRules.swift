@@ -65,7 +65,8 @@ struct OutageRules {
             return Fix([check] + SentinelRules.stepsToMonitor(master, quorum: quorum, as: pool.settings.masterName, at: "each sentinel"))
         }
         guard pool.topology.master == nil, !isUnderWay else { return ["Wait until the change of the master has ended."] }
-        if servers.contains(where: { $0.vitals == nil }) { return .grantRights }
+        let unread: [ServerEvidence] = servers.filter { $0.vitals == nil }
+        guard unread.isEmpty else { return unread.allSatisfy(\.awaitsCheckup) ? ["Check again later."] : .grantRights }
         if pool.cluster != nil {
             return [
                 "Assign the slots. For a new cluster, use `redis-cli --cluster create`.",

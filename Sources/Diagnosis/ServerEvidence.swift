@@ -68,6 +68,8 @@ package struct ServerEvidence {
     package var isReportedOnline = false
     /// Whether the sentinels or the cluster would promote this replica.
     package var isEligible = true
+    /// Whether the server has missed its checkup. Only otherwise does a missing answer mean that the server has refused the question.
+    package var awaitsCheckup: Bool = false
     package var vitals: Vitals?
     /// From CONFIG GET, with a hash in place of each password.
     package var configuration: [String: String] = [:]

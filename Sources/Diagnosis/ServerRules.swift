@@ -108,6 +108,9 @@ struct ServerRules {
                 .notChecked, .unchecked, "the servers are not checked: Redis wants a password, and \(prefix).password is not set",
                 fix: ["Set \(prefix).password. If clients bring their own passwords, set \(prefix).watch_password instead."])
         }
+        guard !server.awaitsCheckup else {
+            return list.add(.notChecked, .unchecked, at: server.address, "\(server.address) has not been checked yet", fix: ["Check again later."])
+        }
         // Without ACL DRYRUN, no other finding has all the rights that are missing.
         func note(_ problem: String) { list.add(.notChecked, .unchecked, problem, lacking: server.hidesRights ? [] : [.rights], fix: .grantRights) }
         if server.vitals == nil { note("memory and saves are not checked: a server refuses INFO") }
