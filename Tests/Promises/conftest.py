@@ -11,6 +11,7 @@ With STRICT_SKIPS=1, a cell fails if it is skipped for another reason than the k
 """
 
 import collections
+import gc
 import itertools
 import os
 import shutil
@@ -76,6 +77,11 @@ def pytest_collection_modifyitems(config, items):
         chosen = select([case_of(item) for item in items], rule)
         items[:] = [item for item in items if case_of(item) in chosen]
     items.sort(key=running_order)
+
+
+def pytest_collection_finish():
+    # The garbage collector stops all relays. On a busy machine, a pass over the collected cells outlasts redis.probe_timeout.
+    gc.freeze()
 
 
 @pytest.hookimpl(hookwrapper=True)
