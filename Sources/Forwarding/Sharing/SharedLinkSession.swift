@@ -168,10 +168,15 @@ public struct SharedLinkSession: ~Copyable {
                 partialBytes = 0
                 isPush = false
                 if marker == UInt8(ascii: ">") { return .replies(count: count, end: start, next: end) }
+                let keepsOwner: Bool = ledger.followingCount > 0
                 _ = ledger.completeFirst()
                 count &+= 1
                 start = end
                 if ends != nil { offsets.append(end &- offset) }
+                if keepsOwner, !singly, start < bytes.count {
+                    assert(ledger.nextKey == owner && ledger.nextTransactionReplies == 0, "A run of requests has one owner and no transaction")
+                    continue
+                }
                 let next = ledger.nextKey
                 guard next == owner, !singly, start < bytes.count, ledger.nextTransactionReplies == 0 else {
                     hasSurplus = next == 0
