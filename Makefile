@@ -22,8 +22,9 @@
 # make fuzz         the parsers against made-up bytes, SECONDS (60) for each target (FUZZ=http for one)
 # make soak         failovers every 20 s for 10 minutes under load: nothing twice, nothing closed, no growth (SOAK='--seconds 120');
 #                   then vandals among clients for twice 5 minutes: nothing that one leaves behind reaches another (ISOLATION=60);
-#                   then make write-histories;
-#                   then the random tests at full length, with new seeds and 20,000 fixed ones (SCHEDULES=100000), and 400 storms (STORMS=1000)
+#                   then make write-histories and make storms;
+#                   then the random tests at full length, with new seeds and 20,000 fixed ones (SCHEDULES=100000)
+# make storms       the seeded simulations of the real proxy with 400 seeds, in batches of 50 (STORMS=1000, STORM_FIRST=5000, ONLY=Twin)
 # make write-histories   confirmed writes through crashes, freezes and partitions, behind sentinels and in a cluster: none is lost, doubled or
 #                   reordered (root, or user namespaces; HISTORIES='--seed 7 --repeat 3', PROGRAM=/path/to/mastergate, REDIS_SERVER)
 # make doctor-judge the verdict of mastergate doctor on sound and broken set-ups, compared with what happens when the master or its machine
@@ -48,7 +49,7 @@
 # make release-check   the long checks that CI leaves out: instructions, the whole promise matrix on every server, conformance, fuzz, sanitize, job-queues,
 #                   sentinel-clients, http-clients, doctor-judge, browser, status-page, hit-counter, pods, pods-tls and kubernetes
 
-.PHONY: instructions release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips failover-waits migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak write-histories doctor-judge http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program test-programs benchmarks isolation settings-page
+.PHONY: instructions release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips failover-waits migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak storms write-histories doctor-judge http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program test-programs benchmarks isolation settings-page
 
 # apt and the build folder each take one user at a time.
 .NOTPARALLEL:
@@ -235,8 +236,22 @@ soak: dependencies build
 	python3 Tests/Tools/isolation.py --seconds $(or $(ISOLATION),300)
 	python3 Tests/Tools/isolation.py --seconds $(or $(ISOLATION),300) --losses
 	$(MAKE) write-histories
-	swift build --build-tests
-	LONG_TESTS=1 SWIFT_DETERMINISTIC_HASHING=1 STORMS=$(or $(STORMS),400) SCHEDULES=$(or $(SCHEDULES),20000) swift test --skip-build --filter SimulationTests --filter RandomReply
+	$(MAKE) storms
+	env -u STORMS LONG_TESTS=1 SWIFT_DETERMINISTIC_HASHING=1 SCHEDULES=$(or $(SCHEDULES),20000) swift test --skip-build --filter SimulationTests --filter RandomReply
+
+STORM_SUITES = StormTests TwinTests LedFailoverTests HarmlessRescueTests SurvivalTests
+# A simulated instance keeps nine descriptors until its process ends, so one process cannot run all seeds.
+SEEDS_PER_PROCESS = 50
+
+storms: python test-programs
+	@status=0; first=$(or $(STORM_FIRST),0); \
+	seeds=$$(seq $$first $(SEEDS_PER_PROCESS) $$((first + $(or $(STORMS),400) - 1))); \
+	[ -n "$$seeds" ] || { echo 'STORMS must be a number from 1 on, and STORM_FIRST a number.' >&2; exit 2; }; \
+	for seed in $$seeds; do \
+	    echo "$(SEEDS_PER_PROCESS) seeds from $$seed on"; \
+	    STORM_FIRST=$$seed STORMS=$(SEEDS_PER_PROCESS) python3 Tests/Tools/run-tests.py --swift $(or $(ONLY_WORDS),$(STORM_SUITES)) || status=1; \
+	done; \
+	exit $$status
 
 write-histories: dependencies $(BUILT)
 	@$(call provide,ip,iproute2)

@@ -1,9 +1,8 @@
-import Foundation
 import TestSupport
 import Testing
 
 /// Each seed is a restart of the master beside an operator's routine work. It runs twice, and the run without the rescue is the judge.
-/// `STORMS=400` runs more seeds.
+/// `make storms` runs more seeds.
 @Suite("The rescue is never worse than none", .simulated) struct HarmlessRescueTests {
     private struct Plan {
         let confirms: Bool
@@ -34,7 +33,7 @@ import Testing
     }
 
     private static let writeCount = 12
-    private static let seedCount = ProcessInfo.processInfo.environment["STORMS"].flatMap(UInt64.init) ?? 6
+    private static let seeds = Seeds.range(count: 6)
 
     /// Returns the values that were acknowledged, and those of them that are left.
     private func play(seed: UInt64, emptyMaster: String) throws -> (acknowledged: Set<String>, kept: Set<String>) {
@@ -75,7 +74,7 @@ import Testing
 
     @Test("replace loses no write that serve keeps") func noWorse() throws {
         var rescuedCount = 0
-        for seed in 0..<Self.seedCount {
+        for seed in Self.seeds {
             let served = try play(seed: seed, emptyMaster: "serve")
             let replaced = try play(seed: seed, emptyMaster: "replace")
             let lost = replaced.acknowledged.subtracting(replaced.kept)

@@ -1,11 +1,10 @@
-import Foundation
 import RESP
 import Testing
 
 @testable import Proxy
 @testable import Watch
 
-/// Up to three real proxies with `failover.leader: mastergate`. `STORMS=200` tries more seeds, and `STORM_SEED=7` prints all that happens in one.
+/// Up to three real proxies with `failover.leader: mastergate`. `make storms` tries more seeds, and `STORM_SEED=7` prints all that happens in one.
 @Suite("The real proxy leads failovers", .simulated) struct LedFailoverTests {
     enum Cause: CaseIterable { case crash, shutdown, planned, instantRestart }
     enum Calm: CaseIterable { case frozen, cutOff, reset, killedClients, replicasBehind, noMajority, missingRight, paused, withoutSetting }
@@ -68,9 +67,7 @@ import Testing
         }
     }
 
-    private static let environment = ProcessInfo.processInfo.environment
-    private static let seeds: Range<UInt64> =
-        environment["STORM_SEED"].flatMap(UInt64.init).map { $0..<$0 + 1 } ?? 0..<(environment["STORMS"].flatMap(UInt64.init) ?? 2)
+    private static let seeds = Seeds.range(count: 2)
 
     @Test("racing instances, one of them without the setting, cause one promotion long before the sentinels would", arguments: Cause.allCases)
     func race(cause: Cause) throws {

@@ -1,13 +1,12 @@
-import Foundation
 import Observability
 import Testing
 
 @testable import Proxy
 @testable import Watch
 
-/// The findings of the real proxy in random layouts, judged by the loss of the master's machine. `STORMS=500` tries more layouts.
+/// The findings of the real proxy in random layouts, judged by the loss of the master's machine. `make storms` tries more layouts.
 @Suite("Findings are judged by failovers", .simulated) struct SurvivalTests {
-    private static let seedCount = ProcessInfo.processInfo.environment["STORMS"].flatMap(UInt64.init) ?? 16
+    private static let seeds = Seeds.range(count: 16)
 
     private static func layout(seed: UInt64) -> World.Layout {
         let timeline = Timeline(seed: seed)
@@ -29,7 +28,7 @@ import Testing
 
     @Test("a layout gets a warning if, and only if, clients fail after the loss of the master's machine") func randomLayouts() throws {
         var outcomes: Set<Bool> = []
-        for seed in 0..<Self.seedCount {
+        for seed in Self.seeds {
             let layout = Self.layout(seed: seed)
             try World.run(seed: seed, layout: layout) { world in
                 world.flags["failover-hold"] = "5s"

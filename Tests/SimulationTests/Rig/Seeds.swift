@@ -1,6 +1,6 @@
 import Foundation
 
-/// The seeds of a random test. `STORMS=2000` runs more of them, from `STORM_FIRST` on, and `STORM_SEED=7` prints all that happens in one.
+/// The seeds of a random test. `STORMS=50` runs so many of them, from `STORM_FIRST` on, and `STORM_SEED=7` prints all that happens in one.
 enum Seeds {
     static func range(count: UInt64) -> Range<UInt64> {
         let environment = ProcessInfo.processInfo.environment.compactMapValues { UInt64($0) }
