@@ -95,10 +95,12 @@ extension RealServers {
         func aClientWhoseLargeRequestWasCutOffCanGoOn() throws {
             let proxy = try redis.mastergate(["--failover-hold", "5s"])
             let client = try proxy.resp()
+            // With a sanitizer, making the request takes longer than Redis has left to live.
+            let request = Array("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$20000000\r\n".utf8) + value(20_000_000) + Array("\r\n".utf8)
             // The proxy stops reading, because Redis takes nothing, and has to go on when that link is lost.
             redis.process.signal(SIGSTOP)
             redis.folder.entrust(try ChildProcess(["sh", "-c", "sleep 0.3; kill -9 \(redis.process.processID)"]))
-            try client.send([Array("SET".utf8), Array("k".utf8), value(20_000_000)])
+            try client.stream.write(request)
             guard case .error = try client.reply() else { return #expect(Bool(false), "only a part of it was sent") }
             let again = try redis.restart()
             defer { again.kill9() }
