@@ -38,6 +38,8 @@ TIMED_TARGETS = {"EventLoopTests", "MastergateTests", "UpstreamTests"}
 SIMULATION_TARGET = "SimulationTests"
 # This one starts servers, which the lowest priority would starve.
 REAL_SENTINELS = "SimulationTests.RealSentinelTests"
+# With the thread sanitizer, the hundreds of names of a lying sentinel take most of a core.
+SOLITARY_SUITES: set[str] = {"LyingSentinels"}
 LONGEST_GROUPS = ("TwinTests", "StormTests", "ClusterTests", "RescueTests", "ReadSimulationTests", "IdleCostTests", "CleanLink")
 # A larger suite is divided, so that no process is left to run alone at the end.
 TESTS_PER_JOB = 6
@@ -105,9 +107,10 @@ def swift_jobs(build: Path, skipped: list[str]) -> list[Job]:
             continue
         suite = re.split("[./]", group)[-1]
         part_count = -(-len(tests) // TESTS_PER_JOB)
+        kind = Kind.SOLITARY if suite in SOLITARY_SUITES else Kind.WAITING
         for part in range(part_count):
             name = suite + (f" {part + 1}/{part_count}" if part_count > 1 else "")
-            jobs.append(swift_job(name, runner, tests[part::part_count], len(tests[part::part_count]), Kind.WAITING, is_integration=True))
+            jobs.append(swift_job(name, runner, tests[part::part_count], len(tests[part::part_count]), kind, is_integration=True))
     return jobs
 
 
