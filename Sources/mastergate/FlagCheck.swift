@@ -59,6 +59,6 @@ enum FlagCheck {
 
     private static func unknown(_ name: String, among known: [String]) -> String {
         let nearest = (synonyms[name] ?? NearestName.find(name, among: known.sorted())).map { "; did you mean --\($0)?" } ?? "."
-        return "mastergate: unknown flag --\(name)\(nearest) `mastergate --help-all` lists them all.\n"
+        return "mastergate: unknown flag --\(name)\(nearest) `mastergate --help` lists the common flags.\n"
     }
 }

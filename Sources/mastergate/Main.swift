@@ -69,7 +69,9 @@ struct Mastergate: ParsableCommand {
             var command = try subcommand(for: arguments) ?? parseAsRoot(arguments)
             try command.run()
         } catch {
-            exit(withError: error)
+            guard let problem = UsageError.text(for: error) else { exit(withError: error) }
+            StandardStreams.writeError(problem)
+            exit(withError: ExitCode.validationFailure)
         }
     }
 

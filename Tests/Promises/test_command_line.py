@@ -15,6 +15,16 @@ def test_mistakes_get_help_for_their_command(cell):
 
 
 @alone()
+def test_mistakes_in_the_settings_point_to_the_short_help(cell):
+    causes = {"--sentinel": "Missing value", "run -x": "Unknown option '-x'", "--bogus": "unknown flag --bogus", "a.yaml": "--config a.yaml"}
+    with Clinic(cell) as clinic:
+        for line, cause in causes.items():
+            result = clinic.run(*line.split())
+            expect(result.returncode == 64 and cause in result.stderr, result)
+            expect("mastergate --help" in result.stderr and "run --help" not in result.stderr and "--help-all" not in result.stderr, result)
+
+
+@alone()
 def test_help_begins_with_the_usage_and_the_subcommands(cell):
     with Clinic(cell) as clinic:
         text = clinic.run("--help").stdout
