@@ -306,13 +306,13 @@ private final class ServerLife {
     }
 
     private func beginUpgrade(_ done: @escaping (Upgrade.Outcome) -> Void) {
-        if let upgradeObstacle { return done(.failed(upgradeObstacle)) }
+        if let upgradeObstacle { return upgrade.fail(upgradeObstacle, done) }
         // The clients that stay here get the configuration that the successor will read. If it is refused, the successor compares the two.
         control.reloads.demand { [unowned self] _ in startSuccessor(done) }
     }
 
     private func startSuccessor(_ done: @escaping (Upgrade.Outcome) -> Void) {
-        if let upgradeObstacle { return done(.failed(upgradeObstacle)) }
+        if let upgradeObstacle { return upgrade.fail(upgradeObstacle, done) }
         control.tenure = .handingOver
         let sockets = fronts.map(\.socket) + (admin?.sockets ?? []) + (sentinelFront?.sockets ?? [])
         upgrade.begin(loop, sockets, Destinations(configuration.written.settings)) { [unowned self] outcome in

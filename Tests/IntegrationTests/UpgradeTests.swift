@@ -207,6 +207,14 @@ extension RealServers {
             #expect(try proxy.resp().command("PING") == .simpleString("PONG"))
         }
 
+        @Test("the log says why SIGUSR2 was refused") func theLogSaysWhyTheSignalWasRefused() throws {
+            let redis = try RedisServer()
+            let proxy = try redis.mastergate()
+            #expect(try proxy.order("/pause").status == 200)
+            proxy.process.signal(SIGUSR2)
+            try Patience.wait("the reason in the log") { proxy.log.contains(/no upgrade reason=".* is paused: resume first"/) }
+        }
+
         @Test("process 1 refuses the upgrade, because its container would end", .needsRoot) func processOneRefusesTheUpgrade() throws {
             let redis = try RedisServer()
             let proxy = try MastergateProcess(

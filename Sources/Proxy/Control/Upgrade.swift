@@ -24,7 +24,7 @@ final class Upgrade {
 
     /// Starts the other process. `done` is called once it serves or has failed.
     func begin(_ loop: EventLoop, _ sockets: [ListeningSocket], _ destinations: Destinations, _ done: @escaping (Outcome) -> Void) {
-        guard !isAwaiting else { return done(.failed("an upgrade is already in progress")) }
+        guard !isAwaiting else { return fail("an upgrade is already in progress", done) }
         do throws(IOError) {
             successor = try SuccessorProcess(loop, sockets, note: destinations.text, timeoutMilliseconds: Self.timeoutMilliseconds) {
                 [unowned self] outcome in
@@ -47,7 +47,8 @@ final class Upgrade {
     /// Ends the other process if it does not serve yet, because the whole service is ending.
     func giveUp() { if isAwaiting { successor?.giveUp() } }
 
-    private func fail(_ reason: String, _ done: (Outcome) -> Void) {
+    /// Logs the reason too, because the sender of a signal gets no answer.
+    func fail(_ reason: String, _ done: (Outcome) -> Void) {
         log.error("no upgrade", metadata: ["reason": "\(reason)"])
         done(.failed(reason))
     }
