@@ -42,7 +42,9 @@ package struct ClientRanking: Sendable {
     package init() {}
 
     package mutating func add(_ use: ClientUse, of client: ClientName) { Self.add(use, client, to: &clients) }
-    package mutating func add(_ use: ClientUse, ofUser user: String) { Self.add(use, user, to: &users) }
+
+    /// A client that names no user is the user `default`.
+    package mutating func add(_ use: ClientUse, ofUser user: String) { Self.add(use, user.isEmpty ? "default" : user, to: &users) }
 
     package mutating func add(_ other: ClientRanking) {
         for (client, use) in other.clients { add(use, of: client) }

@@ -70,7 +70,7 @@ package struct OperatorReport: Sendable {
     private static func users(_ ranking: ClientRanking) -> ReportTable {
         ReportTable(
             id: "noisy_users", title: "Noisiest users, last 5 to 10 minutes", columns: [("user", "user")] + useColumns,
-            rows: ClientRanking.leading(ranking.users.map { ($0, $1) }).map { [.text($0.isEmpty ? "default" : $0)] + cells($1) })
+            rows: ClientRanking.leading(ranking.users.map { ($0, $1) }).map { [.text($0)] + cells($1) })
     }
 
     private static func errors(_ errors: [String: Int]) -> ReportTable {

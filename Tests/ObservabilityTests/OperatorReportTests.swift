@@ -78,6 +78,14 @@ struct OperatorReportTests {
         #expect(ranking.clients.count <= 512 && names.first == "busy" && names.suffix(2) == ["large", "wrong"])
     }
 
+    @Test("clients count as one user whether they name the default user or none")
+    func defaultUser() {
+        var ranking = ClientRanking()
+        ranking.add(ClientUse(commands: 5), ofUser: "")
+        ranking.add(ClientUse(commands: 1), ofUser: "default")
+        #expect(ranking.users.mapValues(\.commands) == ["default": 6])
+    }
+
     @Test("a late command is named if its master died before the log was read")
     func lostLog() throws {
         var archive = SlowLogArchive()
