@@ -41,7 +41,7 @@ extension MetricsPage {
             [("shared", counters.linksShared), ("own", counters.linksOwn), ("idle", counters.linksIdle), ("settling", counters.linksSettling)]
                 .map { ([("state", $0)], $1) }
         }
-        one("mastergate_upstream_connections_total", .counter, "Links opened.") { $0.linksOpened }
+        one("mastergate_upstream_connections_total", .counter, "Attempts to open a link, the failed ones too.") { $0.linksOpened }
         one("mastergate_upstream_connections_prepared_total", .counter, "Links opened before a failover was over, to save a TLS handshake.") {
             $0.linksPrepared
         }
