@@ -215,12 +215,14 @@ class Cluster:
         return found
 
     def settled(self):
-        """The master, when everybody agrees on it: one master, two replicas of it, three sentinels that know two more."""
+        """The master, when everybody agrees on it: one master, two replicas that may succeed it, three sentinels that know two more."""
         masters = self.masters()
         if len(masters) != 1:
             return None
         master = masters[0]
         if master.ask('INFO', 'replication').count('state=online') != 2:
+            return None
+        if any('slave_priority:0' in server.ask('INFO', 'replication') for server in self.servers):
             return None
         for sentinel in self.sentinels:
             if sentinel.ask('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster') != [master.full_name, '6379']:
