@@ -429,6 +429,7 @@ def scenarios(cluster):
 
     read_replicas(cluster, began)
     back_up_and_restore(cluster, began)
+    lose_the_first_volume(cluster, began)
     fill_memory_and_volumes(cluster, began)
 
     with cluster.names.lock:
@@ -495,6 +496,31 @@ def back_up_and_restore(cluster, began):
     assert job.run('restore.sh') != 0, 'a backup was put over data that is there'
     assert job.run('restore.sh', OVERWRITE='yes') == 0
     tell('a backup through Mastergate, everything lost, and the data restored into empty servers', began)
+
+
+def lose_the_first_volume(cluster, began):
+    """redis-0 comes back empty while no replica can be promoted yet. It must not take that for a first start."""
+    first, *replicas = cluster.servers
+    assert cluster.await_settled('the restored data') is first
+    client = Redis(6379, cluster.mastergate.address, PASSWORDS['clients'])
+    assert client.command('SET', 'kept', 'yes') == 'OK'
+    assert client.command('WAIT', 2, 5000) == 2
+    for server in cluster.servers:
+        server.kill()
+    for replica in replicas:
+        replica.start(START_WAIT='10')
+    wait('the replicas to load their data', lambda: all(replica.ask('GET', 'kept') == 'yes' for replica in replicas))
+    # At first the sentinels give no word, and later they name the empty server for longer than it waits.
+    for sentinel in cluster.sentinels:
+        sentinel.kill()
+    first.new_volume()
+    first.start(START_WAIT='3')
+    time.sleep(2)
+    for sentinel in cluster.sentinels:
+        sentinel.start()
+    master = cluster.await_settled('a first server with an empty volume', 90.0)
+    assert master.ask('GET', 'kept') == 'yes', 'the replicas have copied the empty server'
+    tell('redis-0 came back empty before a replica could be promoted: %s took over, the data is there' % master.name, began)
 
 
 def fill_memory_and_volumes(cluster, began):

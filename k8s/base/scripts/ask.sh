@@ -82,3 +82,12 @@ masters_among_servers() {
     done
     wait
 }
+
+# The names of the other servers that have keys, or are loading them.
+servers_with_data() {
+    for server in $SERVERS; do
+        [ "$server" = "$SELF" ] && continue
+        case $(ask_redis "$server" INFO) in *loading:1* | *:keys=*) echo "$server" ;; esac &
+    done
+    wait
+}

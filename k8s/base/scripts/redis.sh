@@ -10,6 +10,8 @@
 #   no majority, and this is a restart          it waits START_WAIT seconds for one, then looks for a master among the
 #                                               servers, and at last goes on as what it was
 #
+# FIRST_MASTER does not begin with a new volume while another server shows data: its replicas would copy the empty server.
+#
 # A replica succeeds the master only once it has caught up with it: one that has just begun lacks what was written since it ended.
 #
 # So a server never makes itself the master beside another that it can see, and one that sees nobody is no danger either:
@@ -28,6 +30,17 @@ was_here=no
 [ -f "$FILE" ] && was_here=yes
 # What the sentinels or this script have made of this server last.
 was_replica_of=$(sed -n 's/^replicaof \([^ ]*\) .*/\1/p' "$FILE" 2>/dev/null | tail -n 1)
+
+# Whether this server may be the master although its volume is new.
+may_begin_empty() {
+    [ "$SELF" = "$FIRST_MASTER" ] || return 1
+    holder=$(servers_with_data | head -n 1)
+    [ -n "$holder" ] || return 0
+    if [ $((waited % 30)) = 0 ]; then
+        say "$holder has data, and this volume is new: waiting until a replica is promoted" >&2
+    fi
+    return 1
+}
 
 # Prints whom to follow; nothing for nobody.
 find_master() {
@@ -54,11 +67,11 @@ find_master() {
             case $masters in
             '')
                 # Whoever is not the first waits for the first one.
-                if [ "$SELF" = "$FIRST_MASTER" ]; then
+                if may_begin_empty; then
                     say "nobody knows of a master: this is the first start" >&2
                     return
                 fi
-                [ "$waited" -gt 0 ] || say "waiting for $FIRST_MASTER" >&2
+                [ "$waited" -gt 0 ] || [ "$SELF" = "$FIRST_MASTER" ] || say "waiting for $FIRST_MASTER" >&2
                 ;;
             *[![:graph:]]*) say "several servers are masters: $masters; waiting for the sentinels" >&2 ;;
             *)
@@ -72,9 +85,11 @@ find_master() {
         fi
         if [ "$waited" -ge "$START_WAIT" ] && { [ "$was_here" = yes ] || [ "$SELF" = "$FIRST_MASTER" ]; }; then
             masters=$(masters_among_servers | head -n 1)
-            say "no word from the sentinels for $waited s; a master among the servers: ${masters:-none, so this server goes on as it was}" >&2
-            echo "${masters:-$was_replica_of}"
-            return
+            if [ -n "$masters" ] || [ "$was_here" = yes ] || may_begin_empty; then
+                say "no word from the sentinels for $waited s; a master among the servers: ${masters:-none, so this server goes on as it was}" >&2
+                echo "${masters:-$was_replica_of}"
+                return
+            fi
         fi
         sleep 1
         waited=$((waited + 1))
