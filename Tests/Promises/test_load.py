@@ -40,15 +40,16 @@ def page_faults(gate):
 @promise(CALM, [RESP2, HTTP])
 def test_burst_of_large_reads_runs_about_once(cell):
     value = "x" * 600 * KILOBYTE
-    cell.home.master.direct.must("SET", cell.layout.stored_name(cell.key("large")), value)
+    stored = cell.layout.stored_name(cell.key("large"))
+    cell.home.master.direct.must("SET", stored, value)
     cell.home.settle()
     clients = known_clients(cell, cell.relayed_gate(), 20)
     # Each reply then heads its link for longer than reads wait.
     cell.relays.bytes_per_second = 6 * MEGABYTE
     replies = together(clients, "GET", cell.key("large"))
     expect(all(reply == value for reply in replies), "a reply is not the value")
-    reads = cell.relays.mentions(f"{cell.name}:large")
-    expect(reads <= 30, f"Redis has run {reads} reads for 20 clients")
+    reads = cell.relays.mentions(f"GET\r\n${len(stored)}\r\n{stored}")
+    expect(20 <= reads <= 30, f"Redis has run {reads} reads for 20 clients")
 
 
 @promise(CALM, [RESP2, HTTP])
