@@ -1,11 +1,12 @@
 """Under load, sharing makes no more work for Redis than direct connections. Counts decide, never times."""
 
 import concurrent.futures
+import re
 from pathlib import Path
 
 from clients import HTTP, RESP, RESP2, is_error
 from matrix import expect, expect_equal, promise
-from processes import eventually
+from processes import eventually, wait_until
 from servers import READER, WRITER
 from stages import CALM
 
@@ -20,6 +21,17 @@ def known_clients(cell, gate, count):
     for client in clients:
         client.pipeline(*[["EXISTS", cell.key("nothing")]] * 20)
     return clients
+
+
+def await_cache(cell, gate):
+    """A cache that starts within a burst makes the first moved read its own. The size of that reply is then missed, and four more reads move."""
+    client = cell.connect(gate)
+
+    def is_filled():
+        client.call("GET", cell.key("small"))
+        return re.search(r"^mastergate_cache_bytes\S* [1-9]", gate.admin("GET", "/metrics"), re.M)
+
+    wait_until(is_filled, "the cache holds a reply")
 
 
 def together(clients, *command):
@@ -43,7 +55,10 @@ def test_burst_of_large_reads_runs_about_once(cell):
     stored = cell.layout.stored_name(cell.key("large"))
     cell.home.master.direct.must("SET", stored, value)
     cell.home.settle()
-    clients = known_clients(cell, cell.relayed_gate(), 20)
+    gate = cell.relayed_gate()
+    if "cache.keys" in cell.scene.topology.settings:
+        await_cache(cell, gate)
+    clients = known_clients(cell, gate, 20)
     # Each reply then heads its link for longer than reads wait.
     cell.relays.bytes_per_second = 6 * MEGABYTE
     replies = together(clients, "GET", cell.key("large"))
