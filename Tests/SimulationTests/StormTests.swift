@@ -26,7 +26,8 @@ import Testing
             }
         }
         print("exceptions in \(Self.seeds.count) storms: \(exceptions)")
-        guard Self.seeds.count >= 40 else { return }
+        // Only the first seeds are known to have every outcome.
+        guard Self.seeds.lowerBound == 0, Self.seeds.count >= 40 else { return }
         #expect(faults == Set(Storm.Fault.allCases))
         #expect(seedings == Set(Seeding.allCases))
         let replies = ["success", "UNKNOWN", "NOMASTER", "EXECABORT", "null EXEC"]
