@@ -14,11 +14,18 @@ def name_of(server):
     return server.direct.must("CLUSTER", "MYID")
 
 
+def knows_as_master(server, other):
+    name = name_of(other)
+    nodes = [line.split() for line in server.direct.must("CLUSTER", "NODES").splitlines()]
+    return any(node[0] == name and "master" in node[2].split(",") for node in nodes)
+
+
 class Move:
     """One slot on its way."""
 
     def __init__(self, slot, source, target):
         self.slot, self.source, self.target = slot, source, target
+        wait_until(lambda: knows_as_master(target, source) and knows_as_master(source, target), "both nodes have heard of the last failover")
         target.direct.must("CLUSTER", "SETSLOT", slot, "IMPORTING", name_of(source))
         source.direct.must("CLUSTER", "SETSLOT", slot, "MIGRATING", name_of(target))
 
