@@ -11,9 +11,12 @@ extension Dispatcher {
         of owner: RequestLedger.Owner, at pool: UpstreamPool, ownLink: UpstreamLink? = nil, inFlight: Int, hasBacklog: Bool, silentMilliseconds: Int
     ) -> ClientWait.Facts {
         func holdsRequests(_ link: UpstreamLink) -> Bool {
+            let isStalled: Bool = silentMilliseconds > link.pool.pace.graceMilliseconds
             // Redis drops the paused command of a direct client that leaves.
-            let isPausedAtServer = link.pool.serverIsPaused && silentMilliseconds > link.pool.pace.graceMilliseconds && link.isReading
-            return link.heldBackBytes > 0 && !link.isHalfClosed || isPausedAtServer || hasBacklog && link.areReplicasLate
+            let isPausedAtServer: Bool = isStalled && link.pool.serverIsPaused && link.isReading
+            // A client that is catching up gets replies, however late.
+            let awaitsReplicas: Bool = isStalled && hasBacklog && link.areReplicasLate
+            return link.heldBackBytes > 0 && !link.isHalfClosed || isPausedAtServer || awaitsReplicas
         }
         var facts = ClientWait.Facts()
         facts.hasUnanswered = wait != .none && hasBacklog
