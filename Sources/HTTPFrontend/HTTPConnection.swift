@@ -48,7 +48,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var usualReplies: UInt8 = 0
     private var serviceNumber: UInt16
     private var replySizes = ReplySizes()
-    /// When something was last sent or received.
+    /// See ``ClientWait/Peer/silentMilliseconds``.
     private var lastActivity: ShortStamp
 
     /// - Parameter service: index into the loop's services.
@@ -97,6 +97,8 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Whether a command is in flight that may block.
     var isBlocked: Bool { unfinished?.blocked != nil && dispatcher.isDedicated && !inFlight.isEmpty }
     private var awaitsLink: Bool { dispatcher.wait == .link }
+    /// Whether more input is no progress. Otherwise a client that never pauses would never seem to wait.
+    @inline(__always) private var awaitsServer: Bool { (!inFlight.isEmpty || awaitsLink) && bufferedBytes == 0 }
     var hasBacklog: Bool { unfinished?.hasBacklog ?? false }
     var isAllAnswered: Bool { inFlight.isEmpty && !hasBacklog }
     /// Whether another request may be read.
@@ -132,7 +134,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func streamOpened(_ socket: StreamSocket) { if flags[.mayBeHTTP2], socket.hasAgreedOnHTTP2 { speakHTTP2(socket) } }
 
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
-        noteActivity()
+        if !awaitsServer {
+            noteActivity()
+        }
         if flags[.mayBeHTTP2], beginsHTTP2(bytes, socket) { return }
         context.countBytes(bytes.count, from: owner)
         if let unfinished, !unfinished.input.isEmpty {
@@ -276,6 +280,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     @inline(__always) private func startRequests() {
+        guard dispatcher.ending != .gaveUp else { return }
         var served: Int
         repeat {
             // The rules are read once, unless a request names another service.

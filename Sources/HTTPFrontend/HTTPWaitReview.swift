@@ -32,6 +32,10 @@ struct HTTPWaitReview {
         let isInputOver = client.hasEnded || client.stream != nil && socket.hasPeerLeftUnread
         var peer = ClientWait.Peer(socket, hasEnded: isInputOver, silentMilliseconds: silence, router: context.routers[client.owner])
         peer.isIdleTimeOver = idleLimit > 0 && silence > idleLimit
+        if peer.input != .open, client.dispatcher.ending == .unseen {
+            let ending = ClientWait.ending(of: peer, graceMilliseconds: client.pool.graceMilliseconds, wait)
+            client.dispatcher.inputEnded(as: ending, of: client.owner, at: client.pool)
+        }
         switch ClientWait.verdict(on: peer, wait) {
         case .goOn: break
         case .halfCloseLink: client.dispatcher.halfCloseBlockedLink(of: client.owner, at: client.pool)

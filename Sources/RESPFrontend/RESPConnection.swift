@@ -43,7 +43,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     private var serviceNumber: UInt16
     private var flags = Flags<Flag>()
     private var access: ClientAccess
-    /// When something was last received from the client, or sent to it.
+    /// See ``ClientWait/Peer/silentMilliseconds``.
     private var lastActivity: ShortStamp
     private let connectedAt: ShortStamp
 
@@ -138,7 +138,9 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         // Each use of a variable reference would count it, so the pool is read once and passed on.
         let pool = pool
-        noteActivity(in: pool.context)
+        if session.inFlight == 0 && slowPath == nil || !awaitsServer {
+            noteActivity(in: pool.context)
+        }
         pool.context.countBytes(bytes.count, from: owner)
         defer { if dispatcher.wait == .link { refuseIfMasterIsGivenUp() } }
         guard !hasPendingRequests, !session.needsRestoration else {
@@ -194,6 +196,9 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         connection = nil
         context.remove(self, owner)
     }
+
+    /// Whether more input is no progress. Otherwise a client that never pauses would never seem to wait.
+    private var awaitsServer: Bool { (session.awaitedCount > 0 && !session.isMidRequest || isWaiting) && bufferedBytes == 0 }
 
     func noteActivity() { noteActivity(in: context) }
     private func noteActivity(in context: LoopContext) { lastActivity = ShortStamp(context.loop.nowMilliseconds) }
@@ -343,7 +348,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         }
         while offset < bytes.count, socket != nil, slowPath?.isKilled != true {
             // Requests may have returned from a link meanwhile, and those come first.
-            if flags[.isDueAgain] { return offset }
+            if flags[.isDueAgain] || dispatcher.ending == .gaveUp { return offset }
             if !access.isKnown, !checkAccess() { return offset }
             if session.isPinned ? awaitsOwnLink(before: span.extracting(droppingFirst: offset)) : session.isMidRequest && router?.takesPiece == false
             {

@@ -55,6 +55,10 @@ struct WaitReview {
         let idleLimit = context.settings.listen.idleTimeoutMilliseconds
         peer.isIdleTimeOver = idleLimit > 0 && peer.silentMilliseconds > idleLimit
         peer.isLoginTimeOver = !client.session.isAuthenticated && client.loggedOutMilliseconds > context.settings.client.loginTimeoutMilliseconds
+        if peer.input != .open, client.dispatcher.ending == .unseen {
+            let ending = ClientWait.ending(of: peer, graceMilliseconds: client.pool.graceMilliseconds, wait)
+            client.dispatcher.inputEnded(as: ending, of: client.owner, at: client.pool)
+        }
         switch ClientWait.verdict(on: peer, wait) {
         case .goOn: break
         case .close(let reason): return client.close(client.slowPath?.hasAborted ?? false ? .networkError : reason)

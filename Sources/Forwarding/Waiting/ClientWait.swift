@@ -35,7 +35,7 @@ public enum ClientWait: CaseIterable, Sendable {
         }
 
         public var input: Input = .open
-        /// How long the client has sent nothing, and has been given or has taken nothing.
+        /// How long the client has been given nothing, and has taken nothing. What it sends counts only while it awaits nothing.
         public var silentMilliseconds: Int = 0
         public var hasUnsentOutput: Bool = false
         /// Whether an injected fault keeps the next reply from it for ever.
@@ -44,6 +44,15 @@ public enum ClientWait: CaseIterable, Sendable {
         public var isLoginTimeOver: Bool = false
 
         public init() {}
+    }
+
+    /// What the end of a client's input means. That is decided once, when the end shows.
+    public enum Ending: UInt8, Sendable {
+        case unseen
+        /// The end has come right behind the requests, as from `printf … | nc`. They all run.
+        case awaitsReplies
+        /// The client has run into its timeout. What is sent from now on could overwrite its next writes.
+        case gaveUp
     }
 
     public enum Verdict: Equatable, Sendable {
@@ -55,6 +64,8 @@ public enum ClientWait: CaseIterable, Sendable {
 
     /// How much longer than usual a request may wait for a shard or a replica before it counts as held.
     public static let graceMilliseconds: Int = 200
+    /// How often each client is reviewed, whatever happens to it.
+    public static let reviewMilliseconds: Int = 250
     /// How long a client that has closed its sending side may wait without getting a byte.
     private static let patienceMilliseconds: Int = 30_000
 
@@ -75,6 +86,17 @@ public enum ClientWait: CaseIterable, Sendable {
     }
 
     public var lacksMaster: Bool { self == .held || self == .redirected }
+
+    /// A client that reads slowly, or that is blocked, has its own reasons to wait.
+    ///
+    /// - Parameter wait: evaluated only if it matters, which is rare.
+    public static func ending(of peer: Peer, graceMilliseconds: Int, _ wait: @autoclosure () -> ClientWait) -> Ending {
+        guard peer.input != .open else { return .unseen }
+        // An unread end may have arrived right after the last review.
+        let waitedMilliseconds: Int = peer.silentMilliseconds - (peer.input == .endsUnread ? reviewMilliseconds : 0)
+        guard waitedMilliseconds > graceMilliseconds, !peer.hasUnsentOutput else { return .awaitsReplies }
+        return [.inFlight, .redirected].contains(wait()) ? .gaveUp : .awaitsReplies
+    }
 
     /// - Parameter wait: evaluated only if it matters, which is rare.
     public static func verdict(on peer: Peer, _ wait: @autoclosure () -> ClientWait) -> Verdict {

@@ -76,7 +76,7 @@ public enum CloseReason: String, Error, CaseIterable, Sendable {
         case .clientClosed: "it has closed its connection"
         case .networkError: "its connection was reset, or its machine does not answer"
         case .requested: "it has asked for that"
-        case .leftInHold: "it has closed its connection while its commands were held, so they do not run"
+        case .leftInHold: "it has closed its connection while its commands waited, so they do not run"
         case .halfClosed: "it has closed its sending side, and its next reply does not come"
         case .tlsHandshake: "its TLS handshake failed"
         case .protocolError: "its request is malformed"

@@ -18,7 +18,7 @@ final class Worker {
     /// Interval between two sweeps, in milliseconds.
     private static let sweepMilliseconds = 50
     /// Each sweep checks one of this many parts of the connections in turn. Clients that wait for a master are checked every time.
-    private static let connectionSweepParts = 5
+    private static let connectionSweepParts = ClientWait.reviewMilliseconds / sweepMilliseconds
 
     let context: LoopContext
     let http: HTTPLoopState

@@ -68,6 +68,7 @@ public struct Dispatcher {
     /// For how many more calls no server's link is tried. A change of link costs a round trip, so it must be rare.
     private var detourCount: UInt8 = 0
     private var flags = Flags<Flag>()
+    public private(set) var ending = ClientWait.Ending.unseen
 
     public init() {}
 
@@ -291,6 +292,15 @@ public struct Dispatcher {
         guard wait == .link else { return false }
         return (needsMaster ? pool.awaited : pool).isGivenUp
             || pool.awaited.recovery.isOverdue(afterMilliseconds: waitingSince.milliseconds(until: now))
+    }
+
+    /// Notes what the end of the client's input means. Nothing more is sent for a client that has given up.
+    public mutating func inputEnded(as ending: ClientWait.Ending, of owner: RequestLedger.Owner, at pool: UpstreamPool) {
+        assert(self.ending == .unseen, "Cannot decide twice what a client's end means")
+        self.ending = ending
+        if ending == .gaveUp {
+            pool.context.routers[owner]?.links.isStopped = true
+        }
     }
 
     // MARK: Replies, and requests without one

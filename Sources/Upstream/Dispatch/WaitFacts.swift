@@ -32,6 +32,9 @@ extension Dispatcher {
         if inFlight > 0, let used = ownLink ?? link?.link, holdsRequests(used) {
             facts.isHeld = true
         }
+        if ending == .gaveUp, hasBacklog, inFlight == 0 {
+            facts.isHeld = true
+        }
         guard let router = pool.context.routers[owner] else { return facts }
         facts.isHeld = facts.isHeld || router.isHeld || router.links.busyLinks.contains(where: holdsRequests)
         facts.isRedirected = router.awaitsAbsentMaster
