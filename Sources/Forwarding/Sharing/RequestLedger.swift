@@ -108,7 +108,9 @@ public struct RequestLedger: ~Copyable {
         let byteCount = UInt32(clamping: byteCount)
         if used > 0, transactionReplies == 0 {
             let tail = (head &+ used &- 1) & mask
-            if ring[tail].owner == owner, ring[tail].transactionReplies == 0, ring[tail].left < .max / 2, ring[tail].byteCount < Self.entryBytesMax {
+            // If its replies did not end an entry, the requests of a client that never pauses would all have the age of its first one.
+            let isOpen: Bool = ring[tail].answered == 0 && ring[tail].left < .max / 2 && ring[tail].byteCount < Self.entryBytesMax
+            if ring[tail].owner == owner, ring[tail].transactionReplies == 0, isOpen {
                 ring[tail].left &+= UInt32(truncatingIfNeeded: added)
                 ring[tail].byteCount &+= byteCount
                 return

@@ -39,6 +39,10 @@ final class OwnLink: UpstreamLinkOwner {
     private var isInPieces: Bool = false
     /// Whether the link is not read, so that no message lands within a reply from another link.
     private var holdsMessages: Bool = false
+    /// Whether such messages are read before the next request is sent. A client that never pauses would not get them otherwise.
+    private var areMessagesDue: Bool = false
+    /// Whether the client's invalidations go nowhere. The link is given up once nothing is in flight.
+    private var hasListenerMoved: Bool = false
 
     private var context: LoopContext { client.context }
     private var pin: Pin? { client.session.pin }
@@ -86,7 +90,8 @@ final class OwnLink: UpstreamLinkOwner {
     /// A held request stays in its client's input, where it is dropped if the client leaves. Only one that is begun goes on.
     var takesRequests: Bool {
         guard let link, link.isReady, replies.restoration == nil else { return false }
-        return !(isHeld || isOutdated || link.isUnblocking || link.isDrainingForLogin) || client.session.isMidRequest
+        let isDraining: Bool = isOutdated || hasListenerMoved || link.isUnblocking || link.isDrainingForLogin
+        return !(isHeld || isDraining || areMessagesDue) || client.session.isMidRequest
     }
 
     /// Whether the master or the client's service is held, or other subscribers are still being restored.
@@ -177,6 +182,7 @@ final class OwnLink: UpstreamLinkOwner {
     func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
         guard let socket = client.socket, !isSettlingRest else { return }
         guard !isLingering else { return drop() }
+        areMessagesDue = false
         client.session.window.replyBytesPassed(bytes.count)
         client.noteActivity()
         outdateCopies()
@@ -221,6 +227,7 @@ final class OwnLink: UpstreamLinkOwner {
             link?.pauseReading()
         } else {
             link?.resumeReading()
+            areMessagesDue = client.hasPendingRequests && link?.hasUnreadInput ?? false
         }
     }
 
@@ -308,7 +315,8 @@ final class OwnLink: UpstreamLinkOwner {
     /// Closes a link that has lingered for long enough, and lets redirected invalidations follow their client to another link.
     func sweep(now: Int) {
         balanceMessages()
-        if leavesIfOutdated() {
+        // The unread bytes may have been no message, but a part of TLS.
+        if leavesIfOutdated() || exchange(&areMessagesDue, with: false) {
             return client.proceed()
         }
         if isLingering, now - receivedAt > UpstreamLink.lingerMilliseconds || !pool.links.arePlentiful {
@@ -317,8 +325,11 @@ final class OwnLink: UpstreamLinkOwner {
         if let listenerAwaitedSince, now - listenerAwaitedSince > StateRestorer.listenerPatienceMilliseconds {
             return client.close(.messagesMissed)
         }
-        if client.session.hasListenerMoved, client.session.awaitedCount == 0 {
+        let hadListenerMoved: Bool = exchange(&hasListenerMoved, with: client.session.hasListenerMoved)
+        if hasListenerMoved, client.session.awaitedCount == 0 {
             giveUp()
+        } else if hadListenerMoved {
+            client.proceed()
         }
     }
 

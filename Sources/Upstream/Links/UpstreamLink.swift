@@ -321,6 +321,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Whether requests or replies have waited for the replicas for unusually long.
     var areReplicasLate: Bool { confirmed?.isLate ?? false }
     var isReading: Bool { socket?.isReadingWanted ?? false }
+    public var hasUnreadInput: Bool { socket?.hasUnreadInput ?? false }
     var owedReplyCount: Int { isReady ? owner?.owedReplyCount(on: self) ?? 0 : 0 }
 
     /// Keeps the link only until its blocking command ends.
