@@ -312,11 +312,14 @@ extension ClusterSession {
         unsettledUntil = pending.nextPlace
         avoid(lane)
         guard !replyHasBegun || retractReply(of: node) else { return }
-        for request in requests {
+        // A script that stands for a read is about all keys, and would see any later write.
+        let mayHaveWritten: [Bool] = zip(requests, lane.awaited.all).map { $0 == .unknown && pending[$1.place]?.scriptedRead == nil }
+        let lastPossibleWrite: Int = mayHaveWritten.lastIndex(of: true) ?? -1
+        for (index, request) in requests.enumerated() {
             guard let next = lane.awaited.first else { break }
             lane.awaited.dropFirst()
             guard next.place >= head, !doWithout(next) else { continue }
-            returned(request, next)
+            returned(request, next, precedesWrite: index < lastPossibleWrite)
         }
         pump(now: now)
     }
@@ -336,14 +339,14 @@ extension ClusterSession {
     }
 
     /// Puts a request back in line for its slot, or answers it.
-    private func returned(_ request: ReturnedRequest, _ next: ReplyLane.Awaited) {
+    private func returned(_ request: ReturnedRequest, _ next: ReplyLane.Awaited, precedesWrite: Bool) {
         let record = pending.record(at: next.place)
         let part = Int(next.part)
         guard next.slot != ReplyLane.bound else { return complete(record, ClusterReply.ok, part: part) }
         guard !record.waitsForReplicas else { return failed(record, part: part, .unknown) }
         var verdict = request.bounded(byteCount: record.transaction?.commands.count) { !record.cutShortParts.insert(part).inserted }
         if record.transaction != nil, verdict.isToRun { verdict = RecoveryPolicy.verdict(onTransactionEndingIn: verdict, canBeginAgain: true) }
-        if case .unknown = verdict, let read = record.scriptedRead { verdict = .rerun(read) }
+        if case .unknown = verdict, !precedesWrite, let read = record.scriptedRead { verdict = .rerun(read) }
         let isSecondLoss = RecoveryPolicy.isSecondLoss(isRerun: next.isRerun, blockedMilliseconds: record.options.mayBlock ? now - record.sentAt : 0)
         switch RecoveryPolicy.action(on: RecoveryPolicy.verdict(verdict, from: record.streamEnds), mayRerun: !isSecondLoss) {
         case .send where record.transaction != nil: transactions.sendAgain(record)

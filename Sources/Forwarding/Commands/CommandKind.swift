@@ -206,6 +206,9 @@ public final class CommandKinds {
         (kinds, repeatable, self.catalog, self.unlisted) = (rows.kinds, rows.repeatable, catalog, unlisted)
     }
 
+    /// The built-in commands, and those that servers have described.
+    var fullTable: CommandTable { catalog?.table ?? table }
+
     /// Returns the kind of the command `name` with `second` as its second argument.
     @inline(__always) public func kind(of name: Span<UInt8>, second: Span<UInt8>) -> CommandKind {
         kind(at: table.place(of: name, second: second), name, second: second)

@@ -39,6 +39,11 @@ struct LostRequests {
             default: verdicts.append(verdict(index))
             }
         }
+        assert(verdicts.count == sent.count, "Each request has one verdict")
+        var later = LaterWrites(rules.kinds)
+        for index in verdicts.indices.reversed() {
+            verdicts[index] = later.revised(verdicts[index], on: sent[index].request ?? [])
+        }
         return verdicts
     }
 

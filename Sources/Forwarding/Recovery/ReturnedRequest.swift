@@ -7,7 +7,7 @@ import RESP
 /// |---|---|
 /// | last byte never reached the kernel | run again: Redis runs only complete requests |
 /// | answered by a server that is not a usable master (``NotMasterReply``) | run again: that server ran nothing |
-/// | repeatable by the command table, sent recently, first lost link | run once more, alone: it may have caused the loss |
+/// | repeatable by the command table, sent recently, first lost link, and not before ``LaterWrites`` to its keys | run once more, alone: it may have caused the loss |
 /// | any other | unknown: never run again by the proxy, because it may have run |
 public enum ReturnedRequest: Sendable, Equatable {
     /// To be run on the new master, in its place among the client's requests.

@@ -343,21 +343,16 @@ public struct RequestLedger: ~Copyable {
     public mutating func removeAll(
         unsentBytes: Int, kinds: CommandKinds, now: Int = 0, ageMax: Int = .max, judged: (Owner, [UInt8], ReturnedRequest) -> Void = { _, _, _ in }
     ) -> [(owner: Owner, requests: [ReturnedRequest])] {
-        var handedOver = max(0, requests.count - unsentBytes)
+        var lost: [Lost] = takeAll(unsentBytes: unsentBytes, kinds: kinds, now: now, ageMax: ageMax)
+        var later: [Owner: LaterWrites] = [:]
+        for (index, each) in lost.enumerated().reversed() {
+            lost[index].verdict = later[each.owner, default: LaterWrites(kinds)].revised(each.verdict, on: each.request)
+        }
         var places: [Owner: Int] = [:]
         var all: [(owner: Owner, requests: [ReturnedRequest])] = []
-        while used > 0 {
-            let before = requests.count
-            let age = Int(UInt32(truncatingIfNeeded: now) &- ring[head].sentAt)
-            let replyCount = Int(ring[head].transactionReplies)
-            guard let (owner, request) = takeFirst() else { break }
-            handedOver -= before - requests.count
-            let wasHandedOver = handedOver >= 0
-            let returned =
-                replyCount > 0 && wasHandedOver
-                ? ReturnedRequest.transaction(commandCount: replyCount, endingIn: .unknown)
-                : [RecoveryPolicy.verdict(on: request, wasHandedOver: wasHandedOver, kinds: kinds, age: age, ageMax: ageMax)]
-            judged(owner, request, returned[returned.count - 1])
+        for (owner, request, verdict, replyCount) in lost {
+            judged(owner, request, verdict)
+            let returned: [ReturnedRequest] = replyCount > 1 ? ReturnedRequest.transaction(commandCount: replyCount, endingIn: verdict) : [verdict]
             if let place = places[owner] {
                 all[place].requests += returned
             } else {
@@ -365,8 +360,32 @@ public struct RequestLedger: ~Copyable {
                 all.append((owner, returned))
             }
         }
-        requests.removeAll()
         return all
+    }
+
+    /// A transaction that may have run counts as one request, with a reply for each of its commands.
+    private typealias Lost = (owner: Owner, request: [UInt8], verdict: ReturnedRequest, replyCount: Int)
+
+    /// Removes all requests, and judges each by itself.
+    private mutating func takeAll(unsentBytes: Int, kinds: CommandKinds, now: Int, ageMax: Int) -> [Lost] {
+        var handedOver = max(0, requests.count - unsentBytes)
+        var lost: [Lost] = []
+        while used > 0 {
+            let before = requests.count
+            let age = Int(UInt32(truncatingIfNeeded: now) &- ring[head].sentAt)
+            let replyCount = Int(ring[head].transactionReplies)
+            guard let (owner, request) = takeFirst() else { break }
+            handedOver -= before - requests.count
+            let wasHandedOver = handedOver >= 0
+            if replyCount > 0, wasHandedOver {
+                lost.append((owner, request, .unknown, replyCount))
+            } else {
+                let verdict = RecoveryPolicy.verdict(on: request, wasHandedOver: wasHandedOver, kinds: kinds, age: age, ageMax: ageMax)
+                lost.append((owner, request, verdict, 1))
+            }
+        }
+        requests.removeAll()
+        return lost
     }
 
     @inline(never) private mutating func grow() {

@@ -1,4 +1,5 @@
 import Bytes
+import Forwarding
 import RESP
 
 /// Keeps the writes on one link in ``RecentWrites``, from when they are sent until the master has run them.
@@ -78,7 +79,7 @@ public final class LinkWrites {
         guard let reach = KeyReach(request, catalog.table) else { return openAllKeys() }
         guard reach.mayWrite else { return followTransaction(request.extracting(reach.name)) }
         if openCount == 0 { open(server.someKey) }
-        let isComplete = reach.forEachKey(in: request, scriptsDeclareKeys: scriptsDeclareKeys) { open($0) }
+        let isComplete = reach.forEachSubject(in: request, scriptsDeclareKeys: scriptsDeclareKeys) { open($0) }
         if !isComplete { openAllKeys() }
     }
 
@@ -118,5 +119,21 @@ public final class LinkWrites {
         guard let dueAt = allKeysDueAt, dueAt <= count else { return }
         table.ended(server.allKeys, at: clock())
         allKeysDueAt = nil
+    }
+}
+
+extension KeyReach {
+    /// Calls `body` with the subject of each key. Returns false if the request may use other keys as well.
+    @inline(__always) func forEachSubject(in bytes: Span<UInt8>, scriptsDeclareKeys: Bool, _ body: (RecentWrites.Subject) -> Void) -> Bool {
+        var hasAbsentKey: Bool = false
+        let isComplete: Bool = forEachKey(in: bytes, scriptsDeclareKeys: scriptsDeclareKeys) { key in
+            // Such a key only ties the call to a slot. The call may stand for FLUSHDB.
+            if isScript, StandaloneServer.isAbsentKey(key) {
+                hasAbsentKey = true
+            } else {
+                body(RecentWrites.Subject(key: key))
+            }
+        }
+        return isComplete && !hasAbsentKey
     }
 }

@@ -41,7 +41,7 @@ public struct ReadCheck {
     private func allows(read: Span<UInt8>, _ commands: CommandTable) -> Bool {
         guard let reach = KeyReach(read, commands) else { return false }
         var lacksKey = false
-        let isComplete = reach.forEachKey(in: read, scriptsDeclareKeys: scriptsDeclareKeys) { lacksKey = lacksKey || lacks($0) }
+        let isComplete = reach.forEachSubject(in: read, scriptsDeclareKeys: scriptsDeclareKeys) { lacksKey = lacksKey || lacks($0) }
         if !isComplete, let master, lacks(master.someKey) { return false }
         return !lacksKey
     }

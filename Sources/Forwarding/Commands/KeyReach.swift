@@ -2,17 +2,17 @@ import Bytes
 import RESP
 
 /// The keys that one request may use: perhaps too many, but never too few. It allocates nothing.
-struct KeyReach {
-    let name: Range<Int>
-    let mayWrite: Bool
+public struct KeyReach {
+    public let name: Range<Int>
+    public let mayWrite: Bool
+    public let isScript: Bool
     private let traits: CommandTraits
-    private let isScript: Bool
     private let argumentCount: Int
     /// Stands behind the name.
     private let arguments: ReplyReader
 
     /// Reads the request that `bytes` begin with, which may be incomplete. Returns nil if too little of it is there to tell the command.
-    init?(_ bytes: Span<UInt8>, _ table: CommandTable) {
+    public init?(_ bytes: Span<UInt8>, _ table: CommandTable) {
         var reader = ReplyReader()
         guard case .array(let count)? = reader.next(in: bytes), let name = reader.nextBulkString(in: bytes) else { return nil }
         self.name = name
@@ -27,18 +27,19 @@ struct KeyReach {
         mayWrite = row == nil || traits.flags.contains(.write) || isScript && !traits.isReadOnly && !second.isEmpty
     }
 
+    /// Whether the reply depends on keys, as that to PING does not.
+    var readsData: Bool { traits.isReadOnly }
+
     /// Calls `body` with each key. Returns false if the request may use other keys as well.
     ///
     /// - Parameter scriptsDeclareKeys: whether a script that is called with keys uses no others.
-    @inline(__always) func forEachKey(in bytes: Span<UInt8>, scriptsDeclareKeys: Bool, _ body: (RecentWrites.Subject) -> Void) -> Bool {
+    @inline(__always) public func forEachKey(in bytes: Span<UInt8>, scriptsDeclareKeys: Bool, _ body: (Span<UInt8>) -> Void) -> Bool {
         guard !isScript || scriptsDeclareKeys, let positions = isScript ? declaredPositions(bytes) : positions(bytes) else { return false }
         var reader = arguments
         for position in stride(from: 1, through: min(positions.last, argumentCount - 1), by: 1) {
             guard let argument = reader.nextBulkString(in: bytes) else { return false }
             guard position >= positions.first, (position - positions.first).isMultiple(of: positions.step) else { continue }
-            // The keys of such a call only tie it to a slot. It may stand for FLUSHDB.
-            if isScript, StandaloneServer.isAbsentKey(bytes.extracting(argument)) { return false }
-            body(RecentWrites.Subject(key: bytes.extracting(argument)))
+            body(bytes.extracting(argument))
         }
         return true
     }

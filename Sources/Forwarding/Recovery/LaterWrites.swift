@@ -1,0 +1,45 @@
+import RESP
+
+/// The keys that a client's later requests may have written before their link was lost. A read that ran again would see those writes.
+///
+/// It gets the lost requests of one client backwards, from the newest to the oldest.
+struct LaterWrites {
+    private let table: CommandTable
+    private var keys: Set<[UInt8]> = []
+    private var includesAllKeys: Bool = false
+
+    init(_ kinds: CommandKinds) { table = kinds.fullTable }
+
+    /// Returns the verdict on the next earlier request, which is `verdict` unless that would let a read see a later write.
+    ///
+    /// - Parameter request: all commands of a transaction that has one verdict; empty if it was not kept.
+    mutating func revised(_ verdict: ReturnedRequest, on request: [UInt8]) -> ReturnedRequest {
+        switch verdict {
+        case .rerun: return mayHaveChanged(request.span) ? .unknown : verdict
+        // The commands of a transaction that may have run get QUEUED.
+        case .unknown, .reply:
+            includesAllKeys = includesAllKeys || request.isEmpty
+            KeptRequest.forEach(in: request.span, countMax: .max) { note($0) }
+        case .resend, .notExecuted: break
+        }
+        return verdict
+    }
+
+    private mutating func note(_ request: Span<UInt8>) {
+        guard !includesAllKeys else { return }
+        guard let reach = KeyReach(request, table) else {
+            includesAllKeys = true
+            return
+        }
+        guard reach.mayWrite else { return }
+        let isComplete: Bool = reach.forEachKey(in: request, scriptsDeclareKeys: false) { keys.insert([UInt8]($0)) }
+        includesAllKeys = !isComplete
+    }
+
+    private func mayHaveChanged(_ read: Span<UInt8>) -> Bool {
+        guard includesAllKeys || !keys.isEmpty, let reach = KeyReach(read, table), reach.readsData else { return false }
+        var hasWrittenKey: Bool = false
+        let isComplete: Bool = reach.forEachKey(in: read, scriptsDeclareKeys: false) { hasWrittenKey = hasWrittenKey || keys.contains([UInt8]($0)) }
+        return includesAllKeys || hasWrittenKey || !isComplete
+    }
+}
