@@ -6,7 +6,7 @@ public struct DedicatedUse: Equatable, Sendable {
     public let isRerun: Bool
     /// What to change in its reply.
     public let translation: ReplyTranslation?
-    /// Whether the link must be a new one, which shows that the server answers. Idle links may have ended together with one that was lost.
+    /// Whether the link must have been opened since the last loss, which shows that the server answers. Idle links may have ended together with one that was lost.
     let isNew: Bool
 
     /// Whether the link is among the few for second tries. A blocking read needs a link in any case, and would keep its place for long.

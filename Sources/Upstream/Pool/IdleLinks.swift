@@ -75,6 +75,11 @@ public final class IdleLinks: UpstreamLinkOwner {
         return links.lastIndex { $0.carried.identity == state.identity && !$0.isHeld && mayChange($0) }.map { links.remove(at: $0) }
     }
 
+    /// Removes and returns a link with `state` that is younger than `time`, in monotonic milliseconds.
+    func take(carrying state: SessionState, openedAfter time: Int) -> UpstreamLink? {
+        links.lastIndex { $0.startedAt > time && $0.carried.agrees(with: state) && !$0.isHeld }.map { links.remove(at: $0) }
+    }
+
     /// Removes and returns a link of some client's user, to check a login. No client may get it unless Redis accepts that login.
     func takeOfAnyUser() -> UpstreamLink? {
         links.lastIndex { $0.carried.identity > 0 && !$0.isHeld && $0.repliesToDiscard == 0 }.map { links.remove(at: $0) }

@@ -25,6 +25,8 @@ public final class PoolLinks {
     private var settledCount = 0
     /// Whether a link was lost, or could not be opened, and none has settled since.
     private(set) var isLost = false
+    /// When a link was last lost, in monotonic milliseconds.
+    private var lostAt: Int = .min
     /// Whether the server had no room for the last link.
     private(set) var isServerFull = false
     /// The bound that has last denied a link, and when, in monotonic milliseconds.
@@ -73,7 +75,7 @@ public final class PoolLinks {
     ///
     /// - Parameters:
     ///   - mayCallScripts: whether scripts may be called on it, so that a new master must have them first.
-    ///   - isNew: whether it must be a new one, which shows that the server answers.
+    ///   - isNew: whether it must have been opened since the last loss, which shows that the server answers.
     ///   - isShared: whether many clients will use it, so that no more such links are needed soon.
     ///   - confirmsName: whether it is ready only when the server shows the name of `state`.
     public func link(
@@ -82,7 +84,7 @@ public final class PoolLinks {
     ) -> UpstreamLink? {
         guard pool.hasRoute, !mayCallScripts || !pool.scripts.areMissing else { return nil }
         if !owner.goesFirst, pool.subscribers.holdBackCommands() { return nil }
-        guard !isNew, let link = pool.idle.take(carrying: state, isShared: isShared) else {
+        guard let link = isNew ? pool.idle.take(carrying: state, openedAfter: lostAt) : pool.idle.take(carrying: state, isShared: isShared) else {
             return open(carrying: state, use: isShared ? .sharedLink : .ownLink, for: owner)
         }
         if link.carried == state {
@@ -181,6 +183,9 @@ public final class PoolLinks {
     func ended(_ link: UpstreamLink, _ reason: LinkEnd) {
         if link.isUnblocking { return }
         if case .handshake(.full) = reason { pool.census.serverWasFull(now: pool.loop.nowMilliseconds) }
+        if case .lost = reason {
+            lostAt = pool.loop.nowMilliseconds
+        }
         switch reason {
         case .fenced: return
         // A server that is gone ends the other links as well.
