@@ -425,6 +425,7 @@ final class Worker {
         context.newcomers.timePassed(now: now)
         context.traffic.timePassed(now: now)
         for pool in context.pools { pool.sweep(now: now) }
+        context.sweepLogins(now: now)
         context.markers.sweep(now: now)
         if let percent = meter?.percent() { load.measured(percent: percent, fill: context.settings.threadFillPercent) }
         sweepCount &+= 1

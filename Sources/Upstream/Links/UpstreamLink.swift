@@ -137,6 +137,11 @@ public final class UpstreamLink: StreamSocketDelegate {
         }
     }
 
+    /// Whether Redis has refused the link's own password since. Then no other link could replace it for the clients that still use it.
+    var hasFormerPassword: Bool = false
+    /// Redis 8.8 does not answer a refused login while an earlier reply is unsent.
+    var takesLogin: Bool { !isHeld && repliesToDiscard == 0 && !hasFormerPassword }
+
     /// The proxy's own user and password, as they were shown on it.
     var ownLogin: ChangingLogin.Login
     /// Nil unless it is to show a new password.

@@ -80,9 +80,18 @@ public final class IdleLinks: UpstreamLinkOwner {
         links.lastIndex { $0.startedAt > time && $0.carried.agrees(with: state) && !$0.isHeld }.map { links.remove(at: $0) }
     }
 
-    /// Removes and returns a link of some client's user, to check a login. No client may get it unless Redis accepts that login.
-    func takeOfAnyUser() -> UpstreamLink? {
-        links.lastIndex { $0.carried.identity > 0 && !$0.isHeld && $0.repliesToDiscard == 0 }.map { links.remove(at: $0) }
+    /// Removes and returns a link on which the login of `identity` can be checked again. Its user stays the same, whatever Redis answers.
+    func takeForLogin(of identity: Int) -> UpstreamLink? {
+        links.lastIndex { $0.carried.identity == identity && $0.takesLogin }.map { links.remove(at: $0) }
+    }
+
+    /// Closes a link of some client's user, to make room at the server.
+    func releaseOfAnyUser() { links.lastIndex { $0.carried.identity > 0 && !$0.isHeld }.map { links.remove(at: $0) }?.releaseAnswered() }
+
+    func releaseAll(of identity: Int) {
+        while let index = links.firstIndex(where: { $0.carried.identity == identity }) {
+            links.remove(at: index).releaseAnswered()
+        }
     }
 
     /// Removes and returns a link with `state` that need not be replaced.
@@ -146,6 +155,7 @@ public final class IdleLinks: UpstreamLinkOwner {
     /// Takes back a link that is known to be clean.
     func keep(_ link: UpstreamLink) {
         guard link.isReady, !link.isSpent, link.generation == pool.route?.generation else { return link.releaseAnswered() }
+        guard pool.users.isKnown(link.carried.identity) else { return link.releaseAnswered() }
         // A user that may not name connections could not remove the name, and the next client would see it.
         guard link.carried.name.isEmpty || link.carried.identity == 0 else { return link.releaseAnswered() }
         // CLIENT LIST must not show a client that has left.

@@ -239,7 +239,7 @@ public final class PoolLinks {
             if link.isForAccessCheck {
                 pool.access.checkFailed()
             } else if link.owner !== pool.idle {
-                pool.idle.takeOfAnyUser()?.releaseAnswered()
+                pool.idle.releaseOfAnyUser()
             }
             pool.context.boundReached("maxclients of Redis", "new connections to Redis wait")
         default: return .masterIsUnusable

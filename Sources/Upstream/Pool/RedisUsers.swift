@@ -7,9 +7,9 @@ public final class RedisUsers {
     /// Redis's error for clients without a password, if it requires one.
     public static let wantsPassword = "NOAUTH Authentication required."
 
-    /// For each identity, the one that a client had before, and whether links first authenticate as that one, because the later user may not
-    /// select the database.
-    private var introducers: [Int: (identity: Int, isNeeded: Bool)] = [:]
+    /// For each identity, the login that a client had before, and whether links first show that one, because the later user may not
+    /// select the database. The former login is nil for the proxy's own, and outlasts its number.
+    private var introducers: [Int: (login: ClientLogins.Login?, isNeeded: Bool)] = [:]
     private var identities: ClientLogins { pool.context.logins }
     private unowned let pool: UpstreamPool
     /// The proxy's own user and password: identity 0.
@@ -28,9 +28,25 @@ public final class RedisUsers {
         return identities.number(user: user, password: password, isConfigured: isConfigured, unusedMax: pool.settings.identitiesMax)
     }
 
+    /// Returns the number of a pair without giving it one; nil if Redis has not accepted the pair lately.
+    func knownIdentity(user: [UInt8]?, password: [UInt8]) -> Int? { identities.knownNumber(user, password) }
+
+    func releaseFreeLinks(of number: Int) {
+        pool.cluster?.stopMirrorLinks(of: number, where: \.isIdle)
+        pool.sharedLinks.dropGroups(of: number, where: \.isIdle)
+        pool.idle.releaseAll(of: number)
+    }
+
+    /// Returns whether a link has this identity, or copies for a mirror wait for such a link.
+    func isNeeded(_ number: Int) -> Bool {
+        pool.links.all.values.contains { $0.carried.identity == number && $0.owner != nil } || pool.cluster?.hasMirrorLink(of: number) ?? false
+    }
+
     func forget(_ number: Int) {
         introducers[number] = nil
-        pool.sharedLinks.dropGroups(of: number)
+        pool.cluster?.stopMirrorLinks(of: number) { _ in true }
+        pool.sharedLinks.dropGroups(of: number) { _ in true }
+        pool.idle.releaseAll(of: number)
     }
 
     /// Returns whether these are the proxy's own user and password.
@@ -53,21 +69,21 @@ public final class RedisUsers {
     /// Notes that a client with the identity `introducer` has logged in as `number`.
     public func note(_ introducer: Int, before number: Int) {
         guard introducer != number, identities[number] != nil, introducers[number]?.isNeeded != true else { return }
-        introducers[number] = (introducer, false)
+        introducers[number] = (identities[introducer], false)
     }
 
     /// Returns whether a link that was refused with this error can be opened if another user selects its database.
     public func findsIntroducer(_ state: SessionState, _ words: String) -> Bool {
-        guard words.hasPrefix("NOPERM"), let introducer = introducers[state.identity], !introducer.isNeeded,
-            credentials(of: introducer.identity) != nil
-        else { return false }
+        guard words.hasPrefix("NOPERM"), let introducer = introducers[state.identity], !introducer.isNeeded, introducer.login != nil else {
+            return false
+        }
         introducers[state.identity]?.isNeeded = true
         return true
     }
 
     /// Returns the credentials that set up links of this identity; nil if it does so itself.
     func introducer(of number: Int) -> UpstreamHandshake.Client? {
-        introducers[number].flatMap { $0.isNeeded ? credentials(of: $0.identity) : nil }
+        introducers[number].flatMap { $0.isNeeded ? $0.login?.credentials : nil }
     }
 
     /// Notes that a client has changed its identity.
@@ -77,8 +93,5 @@ public final class RedisUsers {
     func isKnown(_ number: Int) -> Bool { number <= 0 || identities[number] != nil }
 
     /// Returns the credentials of this identity; nil for the proxy's own.
-    func credentials(of number: Int) -> UpstreamHandshake.Client? {
-        identities[number].map { UpstreamHandshake.Client(user: $0.user, password: $0.password.revealedBytes) }
-    }
-
+    func credentials(of number: Int) -> UpstreamHandshake.Client? { identities[number]?.credentials }
 }

@@ -95,9 +95,10 @@ public final class SharedLinks {
         groups.removeAll { $0.isForNewcomers && $0.isIdle }
     }
 
-    func dropGroups(of identity: Int) {
-        for group in groups where group.state.identity == identity { group.releaseAll() }
-        groups.removeAll { $0.state.identity == identity }
+    func dropGroups(of identity: Int, where condition: (SharedLinkGroup) -> Bool) {
+        while let index = groups.firstIndex(where: { $0.state.identity == identity && condition($0) }) {
+            groups.remove(at: index).releaseAll()
+        }
     }
 
     /// Frees a shared link for a client that needs its own, because Redis accepts no new ones. Returns false if there is only one.

@@ -13,8 +13,12 @@ public final class SubscriberLink {
     /// Nobody waits for a link that the server has never accepted.
     private var hasSubscribed = false
     private var ticket: AwaitedSubscribers.Ticket?
+    /// Each next link needs this login, even if the client has logged in anew meanwhile.
+    private let user: (logins: ClientLogins, identity: Int)
 
     public init(_ pool: UpstreamPool, as session: SessionState) {
+        user = (pool.context.logins, session.identity)
+        user.logins.clientChanged(from: 0, to: user.identity)
         link = PersistentLink(pool, pool.context, state: session)
         link.greeting = { [unowned self] in state.takeRequests() }
         link.received = { [weak self] reply in
@@ -34,6 +38,8 @@ public final class SubscriberLink {
             self?.lost()
         }
     }
+
+    deinit { user.logins.clientChanged(from: user.identity, to: 0) }
 
     /// Lets the commands of all clients wait until the master has the subscriptions.
     public func holdBackCommands() {

@@ -63,12 +63,18 @@ public final class MasterQuestion {
             if mayRefuse { answer = .error(refusal) }
             return
         }
+        let identity: Int? = server.hasRoute ? login.flatMap { server.users.knownIdentity(user: $0.user, password: $0.password) } : nil
+        let reused: UpstreamLink? = identity.flatMap(server.idle.takeForLogin)
+        let isReused: Bool = reused != nil
         let question = ServerQuestion(CommandWriter.encode(arguments), isOfClient: state == nil) { [weak self, state, login] result in
             if let (link, answer) = result {
                 if state != nil {
                     server.idle.takeBack(link)
-                } else if let login, answer.errorText == nil, server.greetings.version != nil {
+                } else if let login, answer.errorText == nil, isReused || server.greetings.version != nil {
                     link.loggedIn(by: login)
+                    server.idle.keep(link)
+                } else if isReused {
+                    link.hasFormerPassword = answer.errorText.map(ErrorText.refusesPassword) ?? false
                     server.idle.keep(link)
                 } else {
                     // An error does not tell which user the link has now. And only the handshake of a user's new link learns the server's facts.
@@ -78,9 +84,8 @@ public final class MasterQuestion {
             self?.received(result?.answer, from: server, mayRefuse: mayRefuse)
         }
         question.isAwaitedByClient = true
-        let former = state == nil && server.hasRoute ? server.idle.takeOfAnyUser() : nil
-        former?.lend(to: question)
-        guard let link = former ?? server.links.link(carrying: there, mayCallScripts: false, for: question) else { return group.follow(server) }
+        reused?.lend(to: question)
+        guard let link = reused ?? server.links.link(carrying: there, mayCallScripts: false, for: question) else { return group.follow(server) }
         askedAt[server.index] = server.loop.nowMilliseconds
         if link.isReady { question.linkBecameReady(link) }
     }

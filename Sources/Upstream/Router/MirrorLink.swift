@@ -86,6 +86,8 @@ final class MirrorLink {
     /// About how many copies are on their way. Those for a mirror that is gone or paused are not worth waiting for.
     var owedCount: Int { pool.isServing ? awaitedCount + queuedCount + databases.waitingCount : 0 }
 
+    var isIdle: Bool { awaitedCount + queuedCount + databases.waitingCount == 0 }
+
     private func received(_ reply: Span<UInt8>) {
         guard awaitedCount > 0 else { return context.sawSurplusReply(at: pool, isShared: false) }
         let isError = reply.begins(with: "-")

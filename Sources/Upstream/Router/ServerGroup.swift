@@ -231,16 +231,21 @@ public final class ServerGroup: MasterWaiter {
         let mirror = context.pools[node]
         let identity = sender.credentials.map { mirror.users.identity(user: $0.user, password: $0.password) } ?? 0
         if mirrors[node]?[identity] == nil {
-            // The pool bounds its users, and so the links.
-            for (former, link) in mirrors[node] ?? [:] where !mirror.users.isKnown(former) {
-                link.stop()
-                mirrors[node]?[former] = nil
-            }
             let known = (members + [pool]).flatMap(\.scripts.known)
             mirrors[node, default: [:]][identity] = MirrorLink(mirror, context, identity: identity, scripts: known)
         }
         if identity == 0 { lastMirror = mirrors[node]?[0].map { (node, $0) } }
         mirrors[node]?[identity]?.send(requests, count: count, database: sender.database, comparison)
+    }
+
+    func hasMirrorLink(of identity: Int) -> Bool { mirrors.values.contains { $0[identity] != nil } }
+
+    func stopMirrorLinks(of identity: Int, where condition: (MirrorLink) -> Bool) {
+        for (node, links) in mirrors {
+            guard let link = links[identity], condition(link) else { continue }
+            link.stop()
+            mirrors[node]?[identity] = nil
+        }
     }
 
     /// The copies that are on their way to its mirrors.

@@ -39,6 +39,9 @@ public final class MarkerCollector {
 
     var isEmpty: Bool { orphans.isEmpty && underWay.isEmpty }
 
+    /// Returns whether the removal of a marker may need links of this user.
+    func needs(identity: Int) -> Bool { orphans.contains { $0.placed.maker == identity } }
+
     func add(_ markers: [PlacedMarker]) {
         for placed in markers where orphans.count < Self.orphansMax { orphans.append(Orphan(placed: placed, since: now)) }
     }
