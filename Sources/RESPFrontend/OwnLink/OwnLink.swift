@@ -81,7 +81,7 @@ final class OwnLink: UpstreamLinkOwner {
 
     /// Returns the link's id. No other client gets the link afterwards, because a command with this id may still arrive.
     func discloseID() -> Int? {
-        link?.isSpent = true
+        link?.spend()
         return link?.serverID
     }
 
@@ -365,7 +365,9 @@ final class OwnLink: UpstreamLinkOwner {
 
     private func unpin() {
         guard let link, let pin else { return }
-        link.isSpent = link.isSpent || pin.isSpent
+        if pin.isSpent {
+            link.spend()
+        }
         link.mayOweReplies = link.mayOweReplies || pin.mayOweReplies
         client.session.unpinned()
     }

@@ -347,7 +347,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     public func mayQueueWait(of client: RequestLedger.Owner) -> Bool { link?.mayQueueWait(of: client) ?? false }
 
     /// Makes sure that no other client ever gets the link.
-    public func spend() { link?.isSpent = true }
+    public func spend() { link?.spend() }
     public var isSpent: Bool { link?.isSpent ?? true }
 
     /// Notes that its only user sends scripts; see ``CommandKind/mayForgeReplies``. The result of a transaction hides their errors.

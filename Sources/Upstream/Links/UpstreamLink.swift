@@ -42,8 +42,17 @@ public final class UpstreamLink: StreamSocketDelegate {
     public var isReady: Bool { if case .ready = phase { true } else { false } }
     /// The library that the server shows for the link.
     var library: ClientLibrary?
-    /// Whether nobody may use the link after its current owner, because its state may have changed.
-    public var isSpent = false
+    /// Whether somebody may use the link after its current owner.
+    enum Reuse {
+        case allowed
+        /// The network may have forgotten the link.
+        case ifAlive
+        /// Its state may have changed.
+        case never
+    }
+
+    private(set) var reuse = Reuse.allowed
+    public var isSpent: Bool { reuse != .allowed }
     /// Whether a script may have made up replies, so that real ones are still to come.
     public var mayOweReplies = false
     /// The link's id at the server; nil if unknown.
@@ -165,6 +174,15 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Whether it leads to the master in use, as the user that a new link would have.
     public var mayTakeRequests: Bool { !isHeld && generation == pool.route?.generation && handshake.user == pool.users.login.shown.user }
 
+    /// Makes sure that no other owner ever gets the link.
+    public func spend() { reuse = .never }
+
+    /// Notes that the network may have forgotten the link. A client's password may have been replaced, so that no such link can be opened again.
+    func withdraw() { reuse = reuse != .never && carried.identity > 0 ? .ifAlive : .never }
+
+    /// Notes that the server has answered on the link while nothing else was in flight.
+    func provedAlive() { reuse = reuse == .never ? .never : .allowed }
+
     /// Lends the settled link to `owner` after `preparation`, whose replies are discarded.
     func lend(to owner: any UpstreamLinkOwner, _ state: SessionState, _ preparation: LinkPreparation) {
         lend(to: owner)
@@ -259,7 +277,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Notes that a client was told the link's id, or its own number in place of it.
     public func isKnown(by id: Int, as number: ClientNumber) {
         guard knownID == nil else { return }
-        isSpent = true
+        spend()
         knownID = (id, number)
         pool.context.noteLinkID(id, as: number, pool: pool.index)
     }
@@ -332,7 +350,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Keeps the link only until its blocking command ends.
     func beginUnblocking() {
         isUnblocking = true
-        isSpent = true
+        spend()
         endWriting()
     }
 
@@ -340,7 +358,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// command, and closes the link. That end says nothing about the server.
     public func halfClose() {
         guard isReady, !isUnblocking, let socket else { return }
-        isSpent = true
+        spend()
         isHalfCloseDue = unsentBytes > 0 || socketBytes > 0
         guard !isHalfCloseDue else {
             confirmed?.reportsWhenSent = true
@@ -579,7 +597,7 @@ public final class UpstreamLink: StreamSocketDelegate {
                         guard !isRefused else { return end(.handshake(.refused(Self.text(span.extracting(start..<replyEnd))))) }
                     }
                     // The name could not be changed, so the link's state is unknown.
-                    if isRefused { isSpent = true }
+                    if isRefused { spend() }
                 }
                 start = replyEnd
             }
@@ -623,7 +641,8 @@ public final class UpstreamLink: StreamSocketDelegate {
         pool.links.ended(self, reason)
         guard let confirmed, wasReady else { return closed(reason) }
         // To its owner it is a link that sends nothing, until the fate of its writes is known.
-        (phase, isSpent) = (.ready, true)
+        phase = .ready
+        spend()
         confirmed.settle(socketBytes: unsentAtEnd) { [self] in closed(reason) }
         if confirmed.isSettling { owner.linkIsEnding(self) }
     }

@@ -47,6 +47,8 @@ public final class IdleLinks: UpstreamLinkOwner {
     /// Notes that clients need links with `state`.
     public func expect(_ state: SessionState) { demand.expect(state) }
 
+    func holds(_ state: SessionState) -> Bool { links.contains { $0.carried.agrees(with: state) && !$0.isHeld } }
+
     /// Whether an idle link has the proxy's own identity.
     public var holdsOwn: Bool { links.contains { $0.carried.identity == 0 && !$0.isHeld } }
 
@@ -113,10 +115,10 @@ public final class IdleLinks: UpstreamLinkOwner {
 
     /// Takes back a link with nothing in flight, and without state except for ``UpstreamLink/carried``.
     public func takeBack(_ link: UpstreamLink) {
-        guard link.isReady, !link.isSpent, link.generation == pool.route?.generation else { return link.releaseAnswered() }
+        guard link.isReady, link.reuse != .never, link.generation == pool.route?.generation else { return link.releaseAnswered() }
         // Reading may be paused because of its last client.
         link.resumeReading()
-        if link.mayOweReplies { return takeBackIfInStep(link) }
+        if link.mayOweReplies || link.reuse == .ifAlive { return takeBackIfInStep(link) }
         if pool.settings.checksLinks, !pool.census.isMonitored { keepIfClean(link) } else { keep(link) }
     }
 
@@ -139,7 +141,7 @@ public final class IdleLinks: UpstreamLinkOwner {
 
     /// Takes the link back if its next reply answers its next request: a word that no client could know.
     private func takeBackIfInStep(_ link: UpstreamLink) {
-        link.mayOweReplies = false
+        let mayOweReplies: Bool = exchange(&link.mayOweReplies, with: false)
         let word = String(Chance.number())
         // A reply that was made up may never end.
         let limit = pool.settings.redis.connectTimeoutMilliseconds + pool.pace.usualReplyMilliseconds
@@ -147,9 +149,13 @@ public final class IdleLinks: UpstreamLinkOwner {
         let question = ServerQuestion(CommandWriter.encode("PING", word)) { [unowned self] answered in
             deadline.cancel()
             guard let (link, answer) = answered else { return }
-            if answer.text == word { takeBack(link) } else { link.discard() }
+            // A user without the right to PING gets an error, which shows that the link is alive all the same.
+            guard answer.text == word || !mayOweReplies else { return link.discard() }
+            link.provedAlive()
+            takeBack(link)
         }
         question.ask(on: link)
+        link.isOptional = link.reuse == .ifAlive
     }
 
     /// Takes back a link that is known to be clean.
@@ -181,9 +187,11 @@ public final class IdleLinks: UpstreamLinkOwner {
 
     func releaseAll() { while !links.isEmpty { releaseOldest() } }
 
-    /// Closes links that nobody may get any longer.
-    func releaseSpent() {
-        while let index = links.firstIndex(where: \.isSpent) { links.remove(at: index).release() }
+    /// Closes the links that nobody may get any longer, and checks those that may be silent.
+    func removeSpent() {
+        while let index = links.firstIndex(where: \.isSpent) {
+            takeBack(links.remove(at: index))
+        }
         if settling?.isSpent == true { settling.take()?.release() }
     }
 

@@ -106,7 +106,7 @@ final class LoginRenewal {
         }
         // Such a link is opened even if clients hold all that the pool may have.
         let link = pool.links.open(carrying: SessionState(), isForAccessCheck: true, for: question)
-        link?.isSpent = true
+        link?.spend()
         isAsking = link != nil
     }
 }

@@ -264,17 +264,18 @@ public final class PoolLinks {
         areRefused = false
     }
 
-    /// Gives no present link to another client, because the network may have forgotten it. Requests of clients are not cut: after a mere
-    /// gap, their replies still come.
+    /// Withdraws all links, because the network may have forgotten them. Requests of clients are not cut: after a mere gap, their replies
+    /// still come.
     func retireAll() {
         retiredAt = pool.loop.nowMilliseconds
         let present = all.values.filter { !$0.isUnblocking && $0.owner != nil }
         for link in present {
-            link.isSpent = true
+            link.withdraw()
             makeOptional(link)
         }
-        pool.idle.releaseSpent()
-        for link in present where !link.isReady || link.owner?.asksAgainAfterLoss ?? false {
+        let replaceable: [UpstreamLink] = present.filter { $0.owner !== pool.idle && (!$0.isReady || $0.owner?.asksAgainAfterLoss ?? false) }
+        pool.idle.removeSpent()
+        for link in replaceable {
             link.fence()
         }
         pool.sharedLinks.handOverReads()

@@ -35,7 +35,9 @@ public final class SharedLinks {
         }
         if let refusal = groups[index].refusal {
             let lifetime = refusal.text.hasPrefix("BUSY") ? Self.busyMilliseconds : Self.refusalMilliseconds
-            if pool.loop.nowMilliseconds - refusal.at < lifetime { return .refused(refusal.text) }
+            // A link that has logged in before its password was replaced still serves.
+            let isOvertaken: Bool = wanted.identity > 0 && pool.idle.holds(wanted)
+            if pool.loop.nowMilliseconds - refusal.at < lifetime, !isOvertaken { return .refused(refusal.text) }
             groups[index].refusal = nil
         }
         let place = slot % groups[index].links.count

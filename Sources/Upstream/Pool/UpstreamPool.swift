@@ -387,9 +387,9 @@ public final class UpstreamPool {
 
     /// Gives up the links of the proxy's former user as soon as they are free, and what was remembered for it. The new one may have fewer rights.
     private func ownUserChanged() {
-        for link in links.all.values where link.carried.identity == 0 { link.isSpent = true }
+        for link in links.all.values where link.carried.identity == 0 { link.spend() }
         sharedLinks.replace()
-        idle.releaseSpent()
+        idle.removeSpent()
         if context.watchedKeys != nil { KeyVersions.shared.changed(.any) }
     }
 

@@ -152,7 +152,7 @@ final class StreamedRequest: UpstreamLinkOwner {
         link = server.links.link(
             carrying: router.group.linkState(for: router.links.state, at: server), mayCallScripts: beginning.callsScript, for: self)
         // Redis keeps the memory for a large request as long as the connection.
-        link?.isSpent = true
+        link?.spend()
         if let link, link.isReady { begin(on: link) }
     }
 
