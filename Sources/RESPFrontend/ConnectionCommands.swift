@@ -92,8 +92,9 @@ struct ConnectionCommands {
     }
 
     private func selectInPipeline(_ database: Int) -> StepResult {
-        guard pool.links.allowOptionalLink(as: client.session.state.identity), client.dispatcher.takesRouterNext(),
-            client.router?.selectInPipeline(database) == true
+        let isPresent: Bool = database == client.session.state.database
+        guard isPresent || pool.links.allowOptionalLink(as: client.session.state.identity), client.dispatcher.takesRouterNext(),
+            let router = client.router, isPresent ? router.selectPresentDatabase() : router.selectInPipeline(database)
         else { return .waits }
         client.session.state.database = database
         client.session.shared(1)

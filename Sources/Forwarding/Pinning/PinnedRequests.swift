@@ -45,7 +45,7 @@ struct PinnedRequests {
         while hasRoom(awaitedMax: awaitedMax), let frame = RequestScanner.wholeRequest(bytes.extracting(end..<bytes.count), limits: limits) {
             let request = bytes.extracting(end..<(end &+ frame.byteCount))
             let kind = Request(frame, in: request, kinds).kind
-            guard joinsRun(kind, request), !mustWait(kind) else { break }
+            guard joinsRun(kind, request), !mustWait(kind, byteCount: frame.byteCount) else { break }
             if kind.isReadWhole || kind == .clientID, let whole = ClientRequest(frame, request, kinds: kinds) {
                 note(whole, request, &session)
             } else {
@@ -138,7 +138,7 @@ struct PinnedRequests {
     }
 
     /// Returns whether a request must wait for the replies in flight.
-    private func mustWait(_ kind: CommandKind) -> Bool {
+    private func mustWait(_ kind: CommandKind, byteCount: Int) -> Bool {
         guard !record.link.isEndless, let first = record.link.awaited.first else { return false }
         // It would run after the blocking command, perhaps on a server that is being replaced just then.
         if pin.isBlocking {
@@ -147,12 +147,21 @@ struct PinnedRequests {
         if record.link.awaited.last == .monitor || record.link.awaited.last == .reset || record.link.awaited.asksForLogin {
             return true
         }
-        switch (first, kind) {
-        // Confirmations could not be told from other replies.
-        case (.subscribe, _), (.unsubscribe, _): return SubscriptionKind.change(by: kind) == nil || record.transaction.isOpen
-        case (_, .spending), (_, .mayAnswerTwice): return false
+        // Only as pushes can confirmations be told from other replies. Without pushes, either all awaited replies are confirmations, or none is.
+        let confirmsByPush: Bool = protocolVersion == 3
+        if SubscriptionKind.change(by: kind) != nil {
+            // The next link gets the subscription from the kept request.
+            let isKept: Bool = byteCount <= rules.clientMemoryBytes - record.link.sent.totalBytes
+            let mayFollow: Bool = confirmsByPush ? !first.mayChangeLaterReplies : first.isConfirmation
+            return mayQueueNext || !isKept || !mayFollow
+        }
+        if first.isConfirmation, !confirmsByPush {
+            return true
+        }
+        switch kind {
+        case .spending, .mayAnswerTwice: return false
         // The effect of these depends on whether a transaction has begun.
-        case (_, .select), (_, .clientSetInfo), (_, .clientSetName), (_, .clientGetName): return mayQueueNext
+        case .select, .clientSetInfo, .clientSetName, .clientGetName: return mayQueueNext
         default: return !kind.leavesLinkClean
         }
     }
@@ -181,7 +190,7 @@ struct PinnedRequests {
                 return step
             }
         }
-        guard !mustWait(request.kind), hasRoom(awaitedMax: window.ownMax(rules)) else { return .wait }
+        guard !mustWait(request.kind, byteCount: bytes.count), hasRoom(awaitedMax: window.ownMax(rules)) else { return .wait }
         let sent = request.redirected(rules.knownLinkIDs)
         guard let encoded = sent.encoded else {
             note(sent, bytes, &session)
@@ -211,7 +220,7 @@ struct PinnedRequests {
 
     /// Begins to send a large request in pieces. Returns false if it must wait.
     func beginStreaming(_ request: ClientRequest) -> Bool {
-        guard !mustWait(request.kind), pin.awaitedCount < rules.inFlightMax else { return false }
+        guard !mustWait(request.kind, byteCount: .max), pin.awaitedCount < rules.inFlightMax else { return false }
         if expect(request.kind, argumentCount: request.argumentCount, blocks: request.blocks, arguments: []), rules.keepsClients {
             record.link.sent.appendBegun(request.kind, at: record.link.nowMilliseconds)
         }

@@ -58,6 +58,16 @@ extension ReplyExpectation {
         }
     }
 
+    var isConfirmation: Bool {
+        switch self {
+        case .subscribe, .unsubscribe: true
+        default: false
+        }
+    }
+
+    /// Whether it is unknown, until this reply has come, how the next requests are answered. Such a request is sent only as the first in flight.
+    var mayChangeLaterReplies: Bool { self == .hello || self == .replyOn || self == .stays || self == .unknown }
+
     /// Returns whether a reply, which is neither an error nor `+QUEUED`, means that Redis did what was asked.
     func isSuccess(_ marker: UInt8, _ edges: ReplyEdges) -> Bool {
         switch self {

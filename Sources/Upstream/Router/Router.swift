@@ -195,7 +195,17 @@ public final class Router: MasterWaiter {
         sent()
     }
 
-    /// Takes a SELECT behind requests in flight. Returns false if these must be answered first.
+    /// Answers a SELECT that changes nothing, behind the requests in flight. Returns false if these must be answered first.
+    public func selectPresentDatabase() -> Bool {
+        let bytes: [UInt8] = CommandWriter.encode("SELECT", String(links.state.database))
+        guard hasRoom, state.isSubset(of: .other), let request = Request(in: bytes.span, context.kinds) else { return false }
+        output.expect(bytes.span, request, isSilent: false, isQueued: false)
+        forgetCaching()
+        session.answer(LocalReply.ok)
+        return true
+    }
+
+    /// Takes a SELECT of another database behind requests in flight. Returns false if these must be answered first.
     public func selectInPipeline(_ database: Int) -> Bool {
         var wanted = links.state
         wanted.database = database
