@@ -96,7 +96,7 @@ extension SettingKey {
         "How many clients with a name get a connection of their own, so that CLIENT LIST shows them; per worker thread and master")
     package static let redisIdleLinkTimeout = SettingKey(
         "redis.idle_link_timeout", .duration(SettingBounds.wait), default: "10s", isReloadable: false,
-        "How long unused connections beyond redis.warm_links are kept")
+        "How long unused connections beyond redis.warm_links are kept, and those of a user whose clients have left")
     package static let redisLinkBuffer = SettingKey(
         "redis.link_buffer", .size(4096...SettingBounds.sizeMax), default: "1mb", isReloadable: false,
         "How many bytes may wait to be sent to Redis or to a client before Mastergate stops reading more for it")
