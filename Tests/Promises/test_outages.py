@@ -87,11 +87,12 @@ def test_direct_connection_ends_after_the_replies_that_are_due(cell):
     gate, key = cell.own_gate(DIRECT), cell.long_key()
     writer, reader, idle = (cell.connect(gate) for _ in range(3))
     writer.must("INCR", key)
+    writer.must("INCR", cell.key("other"))
     reader.must("GET", key)
     idle.must("GET", key)
     yield Moment.FROZEN
     with cell.delivery():
-        writer.send_all([["GET", key], ["INCR", key], ["GET", key]])
+        writer.send_all([["GET", cell.key("other")], ["INCR", key], ["GET", key]])
     yield Moment.DEAD
     reader.send("GET", key)
     yield Moment.REPLACED
