@@ -4,7 +4,7 @@
 enum Exception: CaseIterable {
     // Replies and data
     case oldRead, readLostTwice, suspectedRead, runAtFormerMaster, severalFaults, uncheckedMaster, halfClose, stalledThread, masterTakenBack
-    case readAfterHold, lateSubscriber, behindOverdue
+    case readAfterHold, readBeforeWrite, lateSubscriber, behindOverdue
     // The watch
     case holdAfterAbort, holdAfterHello, holdAcrossReload
     // Groups that an operator must repair
@@ -18,6 +18,7 @@ enum Exception: CaseIterable {
         case .oldRead, .readLostTwice:
             ("Failover", "A read gets `-UNKNOWN` instead of a retry if it is older than the hold, or if its second connection is lost too.")
         case .readAfterHold: ("Failover", "After the hold, commands fail at once until a master is back.")
+        case .readBeforeWrite: ("Failover", "A read also gets `-UNKNOWN` if a later command of its client may have run and changed its keys.")
         case .behindOverdue: ("Failover", "is still waiting when the hold ends")
         case .lateSubscriber: ("Failover", "Commands wait for the subscribers for at most 10 s, or for 2 s without progress")
         case .suspectedRead: ("Failover", "The same applies if it was the only command running, because it may have crashed the server.")
