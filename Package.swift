@@ -178,7 +178,7 @@ let package = Package(
             [
                 "Proxy", "Watch", "Leadership", "Upstream", "Certificates", "Logs", "EventLoop", "Settings", "Observability", "Sentinel", "Servers",
                 "Routing", "Cache",
-                "Forwarding", "LocalCluster", "RESP", "Bytes", "TestSupport", .product(name: "Logging", package: "swift-log"),
+                "Forwarding", "LocalCluster", "HTTP2Peer", "RESP", "Bytes", "TestSupport", .product(name: "Logging", package: "swift-log"),
             ]),
         tests(
             "IntegrationTests", ["mastergate", "LocalCluster", "HTTP2Peer", "EventLoop", "RESP", "Bytes", "TestSupport"],

@@ -16,6 +16,26 @@ import Testing
         }
     }
 
+    @Test("the rest of a pipeline runs after a close, unless its client has waited in vain before", arguments: [10, 150, 400], [false, true])
+    func closeInStall(waitMilliseconds: Int, keepsSending: Bool) throws {
+        try World.run { world in
+            let client = PlainClient(of: try world.startProxy(), in: world)
+            client.call("GET", "k")
+            world.timeline.run(for: 1000)
+            world.servers[0].process.freeze(for: 800)
+            client.send("GET", "k")
+            client.send("WATCH", "k")
+            client.send("RPUSH", "list", "last")
+            for _ in 0..<waitMilliseconds / 10 {
+                world.timeline.run(for: 10)
+                if keepsSending { client.send("PING") }
+            }
+            client.close()
+            world.timeline.run(for: 2000)
+            #expect(world.servers[0].count(of: "last") == (waitMilliseconds > 200 ? 0 : 1))
+        }
+    }
+
     @Test(
         "a client that has closed is released, although its reply never comes; one that stays keeps waiting",
         arguments: [["GET", "k"], ["WATCH", "k"]])

@@ -19,6 +19,8 @@ final class ModelConnection {
     /// The numbers of the reports that an empty hello has followed. Those decide on a lead, and not on the master.
     var testimonies: Set<Int> = []
     var id = 0
+    /// Nil for the default user.
+    private(set) var user: String?
     var speaksRESP3 = false
     /// CLIENT NO-EVICT ON.
     var isExemptFromEviction = false
@@ -46,6 +48,8 @@ final class ModelConnection {
         guard speaksRESP3 else { return send(value, read: read) }
         end.send([UInt8(ascii: ">")] + value.encoded.dropFirst(), read: read)
     }
+
+    func logIn(as name: String) { user = name == "default" ? nil : name }
 
     func subscribe(to names: some Sequence<String>) {
         for name in names {

@@ -59,6 +59,8 @@ final class ModelRedis: ModelListener {
     private(set) var restartedAt: Int?
     /// Commands, and subcommands of CLIENT, that the ACL forbids.
     var forbidden: Set<String> = []
+    /// Every other password is right, for every user.
+    var formerPasswords: Set<String> = []
     /// Called for each write of a client.
     var wrote: (_ value: String, _ connection: ModelConnection) -> Void = { _, _ in }
     /// Called when a client reads an answer to ROLE, with the time at which it was given.

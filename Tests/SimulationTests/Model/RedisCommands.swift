@@ -6,8 +6,10 @@ import RESP
 struct RedisCommands {
     private static let loading = ReplyValue.error("LOADING Redis is loading the dataset in memory")
     private static let readOnly = ReplyValue.error("READONLY You can't write against a read only replica.")
+    private static let wrongPassword = ReplyValue.error("WRONGPASS invalid username-password pair or user is disabled.")
     private static let busy = ReplyValue.error("BUSY Redis is busy running a script.")
-    private static let allowedWhileBusy: Set = ["SCRIPT", "HELLO", "MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH"]
+    private static let allowedWhileBusy: Set = ["SCRIPT", "AUTH", "HELLO", "MULTI", "EXEC", "DISCARD", "WATCH", "UNWATCH"]
+    private static let needsData: Set = ["LLEN", "LINDEX", "XREAD", "PING", "PEXPIRETIME", "WAIT", "EXISTS", "EVAL_RO", "REPLICAOF"]
     private static let writes: Set = ["RPUSH", "BLPOP", "SET", "PEXPIRE", "PEXPIREAT", "ZADD", "ZREM", "ZREMRANGEBYSCORE"]
 
     let server: ModelRedis
@@ -76,8 +78,7 @@ struct RedisCommands {
         if isWrite, !server.isMaster { return Self.readOnly }
         if isWrite, !server.isLoading, server.replicas.count < server.replicasMin { return .error("NOREPLICAS Not enough good replicas to write.") }
         if name == "EXISTS", !server.isMaster, server.source == nil, !server.servesStaleData { return .error("MASTERDOWN Link with MASTER is down") }
-        return server.isLoading && (isWrite || ["LLEN", "XREAD", "PING", "PEXPIRETIME", "WAIT", "EXISTS", "EVAL_RO", "REPLICAOF"].contains(name))
-            ? Self.loading : nil
+        return server.isLoading && (isWrite || Self.needsData.contains(name)) ? Self.loading : nil
     }
 
     /// Reads nothing more from the client until `condition` holds and `finish` has run.
@@ -145,7 +146,7 @@ struct RedisCommands {
         switch words[0].uppercased() {
         case "RPUSH":
             server.data.lists[words[1], default: []].append(words[2])
-            server.propagate(words.joined().utf8.count)
+            server.propagate(words.prefix(3).joined().utf8.count)
             server.wrote(words[2], connection)
             return .integer(Int64(length(of: words[1])))
         case "PUBLISH":
@@ -153,6 +154,10 @@ struct RedisCommands {
             for listener in listeners { listener.publish(words[2], on: words[1]) }
             return .integer(Int64(listeners.count))
         case "LLEN": return .integer(Int64(length(of: words[1])))
+        case "LINDEX": return .bulk(server.data.lists[words[1]]?.last ?? "")
+        case "AUTH":
+            guard !server.formerPasswords.contains(words.last ?? "") else { return Self.wrongPassword }
+            connection.logIn(as: words.count == 3 ? words[1] : "default")
         case "WATCH": connection.watched[words[1]] = connection.watched[words[1]] ?? length(of: words[1])
         case "UNWATCH": connection.watched = [:]
         case "MULTI": connection.transaction = []
@@ -186,6 +191,10 @@ struct RedisCommands {
             if words.count > 1 {
                 connection.speaksRESP3 = words[1] == "3"
             }
+            if words.count >= 5, words[2].uppercased() == "AUTH" {
+                guard !server.formerPasswords.contains(words[4]) else { return Self.wrongPassword }
+                connection.logIn(as: words[3])
+            }
             let fields = ["server", "redis", "version", "7.0.15", "role", server.isMaster ? "master" : "replica", "id"]
             return .array(fields.map(ReplyValue.bulk) + [.integer(Int64(connection.id))])
         case "WAIT": return .error("ERR WAIT cannot be used with replica instances.")
@@ -193,7 +202,7 @@ struct RedisCommands {
         case "CLUSTER":
             guard let cluster = server.cluster else { return .error("ERR This instance has cluster support disabled") }
             return words[1] == "FAILOVER" ? cluster.failOver(at: server, isForced: words.last == "FORCE") : .bulk(cluster.map(at: server))
-        case "SELECT", "READONLY", "AUTH": break
+        case "SELECT", "READONLY": break
         default: return .error("ERR unknown command '\(words[0])'")
         }
         return .ok

@@ -26,14 +26,30 @@ struct ClientHabits {
         }
     }
 
-    enum Way { case resp, http, webSocket }
+    enum Way { case resp, http, webSocket, http2 }
+
+    enum Pace {
+        /// It sends at random times, and stops at a few unanswered commands.
+        case calm
+        /// It reads and writes its keys at a fixed rate, whatever comes back.
+        case busy
+        /// It connects for each request.
+        case visitor
+    }
 
     var way = Way.resp
+    var pace = Pace.calm
+    /// As whom it logs in; nil if it does not.
+    var user: String?
     var state: State?
     /// Whether it awaits each reply, so that a fault can strike between any two steps of a transaction.
     var goesStepByStep = false
     /// After how long without a reply it closes its connection; nil for never.
     var timeoutMilliseconds: Int?
+
+    var setup: [[String]] { (user.map { [["AUTH", $0, "secret"]] } ?? []) + (state?.commands ?? []) }
+    /// The streams of HTTP/2 are independent requests.
+    var isOrdered: Bool { way != .http2 }
 }
 
 extension ClientHabits {
@@ -42,9 +58,9 @@ extension ClientHabits {
         switch way {
         case .resp: state = random.chance(75) ? [.name, .option, .subscription].randomElement(using: &random) : nil
         case .webSocket: state = random.chance(40) ? .webSubscription : nil
-        case .http: break
+        case .http, .http2: break
         }
         goesStepByStep = random.chance(60)
-        timeoutMilliseconds = timesOut ? random.number(50...400) : nil
+        timeoutMilliseconds = timesOut ? random.number(50...900) : nil
     }
 }

@@ -1,7 +1,7 @@
 /// Sees that the proxy sends no write of a client that has left, whose retry would double it.
 ///
 /// An ordinary close looks like a half-close, whose client still awaits its replies. So such a client's writes may still be sent if they have
-/// only waited for a slow master or for earlier replies. After a hold they never may.
+/// only waited for a slow master or for earlier replies, and the client has closed soon behind them. After a hold they never may.
 final class DepartureJudge {
     private final class Departure {
         let closing: ModelClient.Closing
@@ -11,6 +11,8 @@ final class DepartureJudge {
         /// The last time at which no hold was in force, or the proxy could not know.
         var unheldAt: Int
         var wasHeld = false
+        /// Whether the client had waited for so long that the proxy can tell a timeout from a half-close.
+        var hasGivenUp = false
         /// The last time at which its commands may have waited for a slow master or an earlier reply.
         var delayedAt: Int
 
@@ -25,6 +27,8 @@ final class DepartureJudge {
     private static let droppingMilliseconds = 500
     /// How long the slowest network takes to deliver a close, and a mailbox to deliver a hold.
     private static let noticingMilliseconds = 150
+    /// The proxy's grace, which grows on the slowest network, and the delay of the close.
+    private static let givingUpMilliseconds = 500
     private static let samplingMilliseconds = 5
 
     private(set) var violations: [String] = []
@@ -35,6 +39,7 @@ final class DepartureJudge {
     private var departures: [String: Departure] = [:]
     /// Those that no hold has followed yet.
     private var unheld: [Departure] = []
+    private var stalledAt = 0
 
     init(_ world: World, _ proxy: VirtualProxy) {
         self.world = world
@@ -59,6 +64,9 @@ final class DepartureJudge {
         let values = client.unanswered.flatMap(\.values)
         guard !values.isEmpty else { return }
         let departure = Departure(closing, client.connection.end, now: now)
+        // A busy client's end can stand behind input that is not read.
+        let mayGiveUp = client.habits.pace != .busy && !client.unanswered.contains { ["BLPOP", "XREAD"].contains($0.words[0]) }
+        departure.hasGivenUp = mayGiveUp && now - max(client.waitingSince, stalledAt) > Self.givingUpMilliseconds
         unheld.append(departure)
         for value in values {
             departures[value] = departure
@@ -68,12 +76,16 @@ final class DepartureJudge {
     private func replyIsSent(on wire: SocketWire) { unheld.first { $0.end.peer === wire.end }?.delayedAt = now }
 
     private func sample() {
-        guard !unheld.isEmpty else { return }
         let isStalled = !proxy.threads.allSatisfy(\.process.isRunning)
+        if isStalled {
+            stalledAt = now
+        }
+        guard !unheld.isEmpty else { return }
         let (isServing, isMasterSlow) = (proxy.isServing, isMasterSlow)
         for departure in unheld {
             if isStalled {
                 departure.knownSince = now
+                departure.hasGivenUp = false
             }
             if isMasterSlow {
                 departure.delayedAt = now
@@ -94,7 +106,7 @@ final class DepartureJudge {
             return violations.append("at \(now) \(value) is sent after a hold, for a client that has left by \(departure.closing)")
         }
         guard now - departure.knownSince > Self.droppingMilliseconds else { return }
-        let wasOnlyDelayed = departure.closing == .fin && now - departure.delayedAt <= Self.droppingMilliseconds
+        let wasOnlyDelayed = departure.closing == .fin && !departure.hasGivenUp && now - departure.delayedAt <= Self.droppingMilliseconds
         if !world.judge.exceptions.grant(.halfClose, if: wasOnlyDelayed) {
             violations.append("at \(now) \(value) is sent late, for a client that has left by \(departure.closing)")
         }

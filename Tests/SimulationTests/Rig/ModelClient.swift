@@ -19,6 +19,8 @@ final class ModelClient {
         var oldestSentAt = 0
         var answeredAt = 0
         var clientNumber = 0
+
+        func writes(_ key: String) -> Bool { kind == .write && words[1] == key }
     }
 
     /// What must hold when one of its writes runs.
@@ -31,6 +33,9 @@ final class ModelClient {
     }
 
     enum Closing { case fin, reset }
+
+    /// Makes a busy client's writes so long that they fill its memory at the proxy within a second. The model's servers ignore it.
+    private static let padding = String(repeating: "x", count: 6000)
 
     let number: Int
     let habits: ClientHabits
@@ -51,11 +56,12 @@ final class ModelClient {
         self.habits = habits
         self.timeline = timeline
         self.judge = judge
-        steps = (habits.state?.commands ?? []).map { Command(kind: .setup, words: $0) }
+        steps = habits.setup.map { Command(kind: .setup, words: $0) }
         switch habits.way {
         case .resp: connection = ModelConnection(end, in: ModelProcess(timeline))
         case .http: connection = HTTPWay(end)
         case .webSocket: connection = WebSocketWay(end)
+        case .http2: connection = HTTP2Way(end)
         }
         connection.valueArrived = { [unowned self] in received($0) }
         connection.peerClosed = { [unowned self] in
@@ -69,12 +75,16 @@ final class ModelClient {
     var unanswered: ArraySlice<Command> { commands.dropFirst(replies.count) }
     var oldestUnansweredAt: Int? { isOpen ? unanswered.first?.sentAt : nil }
 
+    /// When it has last got a reply, or has sent a command after all were answered.
+    var waitingSince: Int { max(unanswered.first?.sentAt ?? timeline.now, commands.prefix(replies.count).last?.answeredAt ?? 0) }
+
     var hasTimedOut: Bool {
         guard let timeout = habits.timeoutMilliseconds, let oldestUnansweredAt else { return false }
         return timeline.now - oldestUnansweredAt >= timeout
     }
 
-    private var isSettingUp: Bool { replies.count < habits.state?.commands.count ?? 0 }
+    var hasFinishedVisit: Bool { habits.pace == .visitor && replies.count > habits.setup.count && unansweredCount == 0 }
+    private var isSettingUp: Bool { replies.count < habits.setup.count }
 
     /// Sends a write, and returns its value.
     @discardableResult func write(_ key: String = "list") -> String {
@@ -90,7 +100,12 @@ final class ModelClient {
         let awaitsReplies = habits.goesStepByStep || isSettingUp
         guard !awaitsReplies || unansweredCount == 0 else { return }
         if steps.isEmpty {
-            steps = habits.way == .resp ? drawCommands() : drawWebCommands()
+            steps =
+                switch habits.pace {
+                case .calm: habits.way == .resp ? drawCommands() : drawWebCommands()
+                case .busy: newReadAndWrite()
+                case .visitor: [newWrite("visits")]
+                }
         }
         send(awaitsReplies && habits.way == .resp ? [steps.removeFirst()] : exchange(&steps, with: []))
     }
@@ -113,7 +128,8 @@ final class ModelClient {
         commands[index].clientNumber = number
         commands[index].answeredAt = timeline.now
         let command = commands[index]
-        timeline.note("client\(number) gets \(reply) for \(command.words.joined(separator: " ")), sent at \(command.sentAt)")
+        timeline.note(
+            "client\(number) gets \(reply) for \(command.words.prefix { $0 != Self.padding }.joined(separator: " ")), sent at \(command.sentAt)")
         judge.clientIsTold(reply, to: command)
         if reply.isResult {
             acknowledged += command.values
@@ -168,6 +184,14 @@ final class ModelClient {
         let value = newValue()
         judge.expect(value, as: Write(key: key), of: self)
         return Command(kind: .write, words: ["RPUSH", key, value], values: [value])
+    }
+
+    /// Reads the last value of one of the client's own lists, and adds to one. The last word of the read only tells it from others.
+    private func newReadAndWrite() -> [Command] {
+        let keys = (0..<2).map { _ in "busy\(number)k\(timeline.random.number(0...1))" }
+        let read = Command(kind: .read, words: ["LINDEX", keys[0], "-1", "read-" + newValue()])
+        let write = newWrite(keys[1])
+        return [read, Command(kind: .write, words: write.words + [Self.padding], values: write.values)]
     }
 
     /// No other command has its key.

@@ -10,6 +10,7 @@ final class ModelPage {
     private unowned let world: World
     private unowned let proxy: VirtualProxy
     private var input: WebInput?
+    private var end: WireEnd?
     private var text = ""
 
     init(of proxy: VirtualProxy, in world: World) {
@@ -22,8 +23,15 @@ final class ModelPage {
 
     func count(of message: String) -> Int { text.split(separator: "\"").count { $0 == message } }
 
+    func leave() {
+        hasGivenUp = true
+        end?.close()
+    }
+
     private func connect() {
+        guard !hasGivenUp else { return }
         let end = world.connect(to: proxy, front: .http)
+        self.end = end
         input = WebInput(end, arrived: { [unowned self] in read() }, closed: { [unowned self] in closed() })
         end.send(Array("GET /SUBSCRIBE/\(Self.channel) HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n".utf8))
     }

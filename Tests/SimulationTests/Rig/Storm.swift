@@ -23,10 +23,6 @@ final class Storm {
         }
     }
 
-    /// The first clients only pipeline and wait. The others have drawn habits, and the last ones time out.
-    private static let plainClientCount = 2
-    private static let patientClientCount = 6
-    private static let ways: [ClientHabits.Way] = [.resp, .resp, .resp, .resp, .http, .webSocket, .resp, .resp, .http, .webSocket]
     private static let stormMilliseconds = 6000
     /// A connection that was begun before the end of a partition takes `redis.connect_timeout` to fail.
     private static let healingMilliseconds = 1200
@@ -36,6 +32,10 @@ final class Storm {
     private static let settlingMilliseconds = 12_000
     /// The longest groundless hold: `failover.early_hold`, and a reconnection.
     private static let recoveryMilliseconds = 6000
+    /// The longest poll of a client, and the check that a held one is still there.
+    private static let catchingUpMilliseconds = 2500
+    /// A busy client fills this within a few commands.
+    private static let clientMemory = "64kb"
 
     private(set) var faults: [Fault] = []
     let seeding: Seeding
@@ -43,12 +43,13 @@ final class Storm {
     private let proxy: VirtualProxy
     private let watchJudge: WatchJudge
     private let departureJudge: DepartureJudge
+    private let connectionJudge: ConnectionJudge
     private var holdJudge: HoldJudge
     /// Nil without confirmed writes.
     private var survivalJudge: SurvivalJudge?
     /// Whether only its first fault may endanger the data, so that no loss is excused.
     private let hasSingleFault: Bool
-    private var clients: [ModelClient] = []
+    private let crowd: Crowd
     private let page: ModelPage
     private var pageViolations: [String] = []
     private var isOver = false
@@ -62,6 +63,10 @@ final class Storm {
         world.flags["failover-hold"] = "\(world.judge.holdMilliseconds)ms"
         world.flags["failover-early-hold"] = world.timeline.random.chance(50) ? "4s" : "\(world.timeline.random.number(300...1000))ms"
         world.flags["sentinel-on-quorum-loss"] = world.timeline.random.chance(30) ? "refuse" : "serve"
+        world.flags["failover-client-memory"] = Self.clientMemory
+        world.flags["redis-link-buffer"] = Self.clientMemory
+        world.flags["redis-warm-links"] = "\(ConnectionJudge.warmLinkCount)"
+        world.flags["redis-idle-link-timeout"] = "\(ConnectionJudge.idleLinkMilliseconds)ms"
         features = SeededGenerator(seed: world.seed)
         world.flags.merge(Self.actions(drawnBy: &features)) { $1 }
         hasSingleFault = features.chance(40) && world.flags["writes-confirm"] == "replicas"
@@ -75,6 +80,9 @@ final class Storm {
         self.proxy = proxy
         watchJudge = WatchJudge(world, proxy)
         page = ModelPage(of: proxy, in: world)
+        let crowd = Crowd(world, proxy)
+        self.crowd = crowd
+        connectionJudge = ConnectionJudge(world, proxy) { crowd.users }
         departureJudge = DepartureJudge(world, proxy)
         holdJudge = HoldJudge(holdMilliseconds: world.judge.holdMilliseconds, world.judge.exceptions, now: world.timeline.now)
         if world.flags["writes-confirm"] == "replicas" {
@@ -106,14 +114,6 @@ final class Storm {
             guard let self, !self.world.judge.mayEndWebSubscription() else { return }
             pageViolations.append("at \(timeline.now) the page's subscription is ended within the hold")
         }
-        clients = Self.ways.indices.map(newClient)
-    }
-
-    private func newClient(_ index: Int) -> ModelClient {
-        let drawn = ClientHabits(Self.ways[index], drawnBy: &timeline.random, timesOut: index >= Self.patientClientCount)
-        let client = world.client(of: proxy, habits: index < Self.plainClientCount ? ClientHabits() : drawn)
-        timeline.note("client\(client.number) connects: \(client.habits)")
-        return client
     }
 
     /// Draws the settings by which an instance acts.
@@ -131,7 +131,7 @@ final class Storm {
 
     /// Returns all that has gone wrong.
     func play() -> [String] {
-        for index in clients.indices { keepSending(index) }
+        crowd.start()
         for _ in 0..<timeline.random.number(2...7) { timeline.after(timeline.random.number(200...Self.stormMilliseconds - 1)) { [self] in strike() } }
         for _ in 0..<[0, 0, 0, 1, 2][features.number(0...4)] { addInstance() }
         // Few faults cause a hold that the links outlast.
@@ -146,7 +146,14 @@ final class Storm {
         violations += holdJudge.violations + pageViolations
         violations += departureJudge.violations
         violations += survivalJudge?.verdict(faultCount: faults.map(\.weight).reduce(0, +)) ?? []
-        return violations + (failure.map { [$0] } ?? [])
+        if failure == nil {
+            for client in crowd.clients {
+                crowd.leave(client)
+            }
+            page.leave()
+            connectionJudge.awaitEmptiness()
+        }
+        return (failure.map { [$0] } ?? []) + violations + connectionJudge.violations
     }
 
     /// Starts another instance without clients at some moment. That instance acts by settings of its own, and dies at some moment.
@@ -170,10 +177,17 @@ final class Storm {
         let hasRecovered = { [self] in
             proxy.isServing && proxy.pool.isAnswering && proxy.pool.context.replication.facts?.replicasInStep.isEmpty != true
                 && proxy.master == settledMaster?.endpoint
-                && clients.allSatisfy { !$0.isOpen || $0.unansweredCount == 0 }
         }
         guard timeline.run(atMost: Self.recoveryMilliseconds, until: hasRecovered) else {
             return "all is healthy, but the proxy has the master \(proxy.master as Any), the holds \(proxy.holds), and serves: \(proxy.isServing)"
+        }
+        let servedAt = timeline.now
+        guard timeline.run(atMost: Self.catchingUpMilliseconds, until: { crowd.stragglers(since: servedAt).isEmpty }) else {
+            return "a master serves since \(servedAt), but these clients do not catch up: \(crowd.stragglers(since: servedAt).map(\.number))"
+        }
+        crowd.stopSending()
+        guard timeline.run(atMost: Self.recoveryMilliseconds, until: { hasRecovered() && crowd.isAllAnswered }) else {
+            return "all is healthy, but clients lack their last replies"
         }
         // The loops hear of the recovery by their mailboxes.
         timeline.run(for: VirtualSystem.mailboxMicrosecondsMax / 1000)
@@ -181,6 +195,9 @@ final class Storm {
         let last = [world.client(of: proxy), world.client(of: proxy)]
         let values = last.map { $0.write() }
         _ = timeline.run(atMost: Self.recoveryMilliseconds) { last.allSatisfy { $0.unansweredCount == 0 } }
+        for client in last {
+            client.leave(by: .fin)
+        }
         let isStored = values.allSatisfy { world.rightMaster?.data.lists["list"]?.contains($0) == true }
         guard isStored else { return "all is healthy, but a write has not reached the right master" }
         return isPageHearing() ? nil : "all is healthy, but the page does not get a message exactly once"
@@ -188,7 +205,9 @@ final class Storm {
 
     private func isPageHearing() -> Bool {
         guard timeline.run(atMost: Self.recoveryMilliseconds, until: { page.isListening }) else { return false }
-        PlainClient(of: proxy, in: world).call("PUBLISH", ModelPage.channel, "healed")
+        let publisher = PlainClient(of: proxy, in: world)
+        publisher.call("PUBLISH", ModelPage.channel, "healed")
+        publisher.close()
         timeline.run(for: 50)
         return page.count(of: "healed") == 1
     }
@@ -228,18 +247,6 @@ final class Storm {
         return agree && proxy.control.plannedFailovers.isEmpty ? master : nil
     }
 
-    private func keepSending(_ index: Int) {
-        guard !isOver else { return }
-        if clients[index].hasTimedOut {
-            leave(clients[index])
-        }
-        if !clients[index].isOpen { clients[index] = newClient(index) }
-        if clients[index].unansweredCount < 20 { clients[index].sendAnything() }
-        timeline.after(timeline.random.number(0...150)) { [self] in keepSending(index) }
-    }
-
-    private func leave(_ client: ModelClient) { client.leave(by: timeline.random.chance(70) ? .fin : .reset) }
-
     private func pick<Element>(_ elements: [Element]) -> Element { elements[timeline.random.number(0...elements.count - 1)] }
 
     private func strike() {
@@ -247,7 +254,7 @@ final class Storm {
         faults.append(fault)
         timeline.note("fault: \(fault)")
         // Faults are worst while commands are on their way.
-        for client in clients where client.isOpen { client.sendAnything() }
+        crowd.sendAtOnce()
         timeline.after(microseconds: timeline.random.number(0...999)) { [self] in inflict(fault, for: timeline.random.number(100...3000)) }
     }
 
@@ -303,7 +310,7 @@ final class Storm {
             if master.isMaster { master.busyUntil = timeline.now + milliseconds }
             stall(proxy.threads, for: milliseconds / 2)
         case .offsetsAreHidden: for each in world.servers { each.tellsOffset = false }
-        case .clientLeaves: leave(pick(clients))
+        case .clientLeaves: crowd.leave(pick(crowd.clients))
         }
     }
 

@@ -7,6 +7,7 @@ import Settings
 
 @testable import EventLoop
 @testable import Proxy
+@testable import Upstream
 @testable import Watch
 
 /// The real control plane and two real workers on a ``VirtualSystem``. Only what touches the machine is left out: ports and signals.
@@ -26,6 +27,8 @@ final class VirtualProxy: ModelListener {
     private(set) var acceptedCount = 0
     /// The connections from its own machine.
     private(set) var localCount = 0
+    /// The connections from other machines, such as those of sentinels that take the proxy for a replica.
+    private var remoteEnds: [WireEnd] = []
 
     /// - Parameter flags: returns the command line's flags, without dashes. A reload asks again.
     init(_ system: VirtualSystem, on host: ModelHost, workerCount: Int = workerCount, flags: @escaping () -> [String: String]) throws {
@@ -64,6 +67,8 @@ final class VirtualProxy: ModelListener {
     var pool: WatchedPool { control.pools.all[0] }
     var master: Endpoint? { pool.watch.topology.master?.endpoint }
     var clientCount: Int { workers.reduce(0) { $0 + $1.context.counters.connections[.resp] } }
+    /// The clients of all ports and their streams, without those that are still connected from other machines.
+    var connectionCount: Int { workers.reduce(0) { $0 + $1.context.clients.count } - remoteEnds.count { !$0.isClosed && $0.peer?.isClosed == false } }
     var holds: Set<Hold> { pool.context.routes.holds }
     var isServing: Bool { pool.context.routes.isOpen && holds.isEmpty }
 
@@ -74,7 +79,11 @@ final class VirtualProxy: ModelListener {
         let index = acceptedCount % workers.count
         acceptedCount += 1
         let front = exchange(&nextFront, with: .resp)
-        if end.peer?.host === host { localCount += 1 }
+        if end.peer?.host === host {
+            localCount += 1
+        } else {
+            remoteEnds.append(end)
+        }
         let peer = SocketAddress(end.peer?.host.addresses[0] ?? host.addresses[0], port: 50_000)
         system.turn(of: threads[index + 1].loop) { [self] in
             let descriptor = (system.arriving.keys.min() ?? 0) - 1

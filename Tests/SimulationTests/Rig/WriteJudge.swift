@@ -5,6 +5,7 @@ import RESP
 /// - an acknowledged write ran exactly once, one with an unknown outcome at most once, and one reported as not run never ran;
 /// - a command that writes nothing has an unknown outcome only after its second try, or when `failover.hold` is over. On each
 ///   loop, one for each change of the master gets no second try, because it may have crashed the former one;
+/// - no read sees a write that its client has sent after it;
 /// - a transaction ran completely or not at all, and not at all if its watch was lost or its watched key has changed;
 /// - a client's writes ran in the order sent, and its replies arrived in that order, one for each command;
 /// - a client stays connected, and its writes run with the state that it has asked for;
@@ -65,7 +66,7 @@ final class WriteJudge {
         // Only values, transactions and the ERROR of CLIENT UNBLOCK matter, and the watch's questions would take most of the time.
         let endsWait = bytes.suffix(7).elementsEqual("ERROR\r\n".utf8)
         guard endsWait || wire.queuedValues != nil || bytes.contains(where: { $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: "M") }) else { return }
-        let words = String(decoding: bytes, as: UTF8.self).split(separator: "\r\n")
+        let words = String(decoding: bytes, as: UTF8.self).utf8.split { $0 == 13 || $0 == 10 }.map { Substring($0) }
         for word in words { sendCounts[word, default: 0] += 1 }
         for value in committedValues(in: words, on: wire) {
             timeline.note("the proxy sends \(value) to \(wire.remote)")
@@ -155,6 +156,7 @@ final class WriteJudge {
         if let state = client.habits.state, !state.isKept(on: connection) {
             return "without its client's \(state)"
         }
+        guard connection.user == client.habits.user else { return "as the user \(connection.user ?? "default")" }
         guard !write.transaction.isEmpty else { return nil }
         guard connection.transaction?.filter({ $0[0] == "RPUSH" }).map({ $0[2] }) == write.transaction else { return "without its whole transaction" }
         guard let watchIndex = write.watchIndex else { return nil }
@@ -171,14 +173,23 @@ final class WriteJudge {
             if client.unansweredCount < 0 { violations.append("client\(client.number) got a reply to nothing") }
             if client.isOpen, client.unansweredCount > 0 { violations.append("client\(client.number) lacks \(client.unansweredCount) replies") }
             let answered = Array(zip(client.commands, client.replies))
-            for (command, reply) in answered {
+            for (index, (command, reply)) in answered.enumerated() {
+                let isOwnRead = client.habits.isOrdered && command.words[0] == "LINDEX"
+                let writesBehind = isOwnRead ? (index..<client.commands.count).filter { client.commands[$0].writes(command.words[1]) } : []
+                if let seen = reply.text, writesBehind.contains(where: { client.commands[$0].values == [seen] }) {
+                    violations.append("\(command.words) has seen the write \(seen), which was sent after it")
+                }
+                let mayBeOutdated = writesBehind.contains { $0 >= client.replies.count || client.replies[$0].errorCode == "UNKNOWN" }
+                if exceptions.grant(.readBeforeWrite, if: mayBeOutdated && reply.errorCode == "UNKNOWN") {
+                    continue
+                }
                 if let fault = fault(of: reply, to: command) {
                     violations.append("\(command.kind) \(command.values) was answered \(reply), \(fault)")
                 }
             }
             // A write with an unknown outcome may run at any later time on a server that the proxy has left.
             let order = answered.filter { $0.1.errorCode == nil }.flatMap(\.0.values).compactMap { runs[$0]?.first }
-            if order != order.sorted() { violations.append("the writes of client\(client.number) ran in another order") }
+            if client.habits.isOrdered, order != order.sorted() { violations.append("the writes of client\(client.number) ran in another order") }
         }
         return violations
     }
