@@ -44,6 +44,16 @@ def verdict(reply):
     return reply.text.partition(" ")[0] if is_error(reply, "NOMASTER", "UNKNOWN") else None
 
 
+def encoded(commands):
+    parts = []
+    for command in commands:
+        parts.append(b"*%d\r\n" % len(command))
+        for word in command:
+            data = word if isinstance(word, bytes) else str(word).encode()
+            parts += [b"$%d\r\n" % len(data), data, b"\r\n"]
+    return b"".join(parts)
+
+
 class Client:
     patience = PATIENCE
 
@@ -88,15 +98,9 @@ class RESPClient(Client):
         self.send_all([command])
 
     def send_all(self, commands):
-        parts = []
-        for command in commands:
-            parts.append(b"*%d\r\n" % len(command))
-            for word in command:
-                data = word if isinstance(word, bytes) else str(word).encode()
-                parts += [b"$%d\r\n" % len(data), data, b"\r\n"]
         self.socket.settimeout(PATIENCE)
         try:
-            self.socket.sendall(b"".join(parts))
+            self.socket.sendall(encoded(commands))
         except ConnectionError:
             return  # The next receive reports it.
 

@@ -3,8 +3,9 @@
 import contextlib
 
 import workloads
-from clients import HTTP, RESP2, RESP3
+from clients import HTTP, RESP2, RESP3, Error, NoReply
 from matrix import expect, expect_as_direct, promise, server_lacks
+from servers import WRITER
 from stages import FAR
 from topologies import Cluster, OneServer
 from workloads import SHORT_SCRIPT, all_at_once, replies_of
@@ -167,6 +168,43 @@ def test_far_pipeline_may_change_its_database(cell):
         expect_as_direct(replies[::2], [10 + number // 2 + 1 for number in range(20)])
         costs.append(cost.round_trips)
     expect(costs[1] <= costs[0] + 3, f"{costs[1]} round trips, directly {costs[0]}")
+
+
+def expect_few_round_trips(sides, batch):
+    """`batch(side, number)` returns commands that each have one reply or one push."""
+    costs = []
+    for side in sides:
+        client = side.connect()
+
+        def run(number, side=side, client=client):
+            commands = batch(side, number)
+            client.send_all(commands)
+            replies = [client.message() for _ in commands]
+            expect(not any(isinstance(reply, Error | NoReply) for reply in replies), f"the replies: {replies}")
+
+        # The first ones open links, and show that the replies are small.
+        for number in range(3):
+            run(number)
+        side.settle()
+        costs.append(side.measure(lambda run=run: run(3))[1].round_trips)
+    expect(costs[1] <= costs[0] + 3, f"{costs[1]} round trips, directly {costs[0]}")
+
+
+@promise(FAR, [RESP3], where=lambda layout: not layout.has_shards and not layout.has_mirror, without=["standalone"])
+def test_far_subscriptions_stay_in_the_pipeline(cell):
+    def batch(side, number):
+        return [command for index in range(20) for command in (["SUBSCRIBE", f"{side.name}:{number}:{index}"], ["GET", side.key()])]
+
+    expect_few_round_trips(cell.sides(), batch)
+
+
+@promise(FAR, [RESP2, RESP3], client=["plain", "user"])
+def test_far_select_of_the_present_database_stays_in_the_pipeline(cell, client):
+    def batch(side, number):
+        login = [["AUTH", *WRITER]] if client == "user" and number == 0 else []
+        return login + [["SELECT", 0], ["MULTI"], ["INCR", side.key()], ["EXEC"]] * 20
+
+    expect_few_round_trips(cell.sides(), batch)
 
 
 @promise(FAR, [RESP2])

@@ -130,6 +130,73 @@ def test_wrong_password_is_refused(cell):
     expect(is_error(reply, "NOAUTH"), f"SET: {reply}")
 
 
+def set_user(cell, name, password):
+    for server in (server for shard in cell.layout.shards for server in shard.servers):
+        server.direct.must("ACL", "SETUSER", name, "on", "resetpass", f">{password}", "~*", "&*", "+@all")
+
+
+def connections_of(cell, name):
+    return cell.home.master.direct.must("CLIENT", "LIST").count(f" user={name} ")
+
+
+def visit(cell, gate, login, *command):
+    client = log_in(cell, gate, login)
+    client.must(*command)
+    client.close()
+
+
+@promise(CALM, RESP)
+def test_connections_do_not_pile_up_with_the_logins_of_two_users(cell):
+    gate = cell.own_gate()
+    web, jobs = (f"{cell.name}-web", "secret"), (f"{cell.name}-jobs", "secret")
+    set_user(cell, *web)
+    set_user(cell, *jobs)
+    worker = log_in(cell, gate, jobs)
+    for number in range(40):
+        visit(cell, gate, web, "RPUSH", cell.key(), number)
+        worker.must("BLPOP", cell.key(), 0)
+    counts = [connections_of(cell, name) for name, _ in (web, jobs)]
+    expect(max(counts) <= 3, f"the two users have {counts} connections")
+
+
+@promise(CALM, [RESP2], without=["mirror"])
+def test_other_logins_leave_a_worker_its_former_password(cell):
+    gate = cell.own_gate()
+    set_user(cell, cell.name, "former")
+    worker = log_in(cell, gate, (cell.name, "former"))
+
+    def pop():
+        cell.home.master.direct.must("RPUSH", cell.key(), "job")
+        return worker.call("BLPOP", cell.key(), 0)
+
+    assert pop() == [cell.key(), "job"]
+    set_user(cell, cell.name, "next")
+    for _ in range(3):
+        visit(cell, gate, WRITER, "GET", cell.key("page"))
+        expect_equal(pop(), [cell.key(), "job"], "the pop after another user's login")
+        reply = cell.open(gate).call("AUTH", cell.name, "former")
+        expect(is_error(reply, "WRONGPASS"), f"a login with the former password: {reply}")
+        expect_equal(pop(), [cell.key(), "job"], "the pop after a refused login")
+
+
+@promise(CALM, [RESP2])
+def test_nothing_remains_of_logins_whose_clients_have_left(cell):
+    gate = cell.own_gate({"redis.idle_link_timeout": "1s"})
+    servers = [cell.layout.mirror.master] if cell.layout.has_mirror else []
+    servers += [server for shard in cell.layout.shards for server in shard.servers]
+    for server in servers:
+        server.direct.must("ACL", "SETUSER", cell.name, "on", "~*", "+@all", *(f">token{number}" for number in range(10)))
+    stayer = log_in(cell, gate, WRITER)
+    for number in range(10):
+        visit(cell, gate, (cell.name, f"token{number}"), "SET", cell.key(), number)
+
+    def remaining():
+        return sum(server.direct.must("CLIENT", "LIST").count(f" user={cell.name} ") for server in servers)
+
+    expect(eventually(lambda: remaining() == 0), f"{remaining()} connections remain")
+    expect_equal(stayer.call("ACL", "WHOAMI"), WRITER[0], "the user of a client that has been idle meanwhile")
+
+
 REFUSALS = {
     "write": lambda client, key: client.call("SET", key, "overwritten"),
     "flush": lambda client, key: client.call("FLUSHALL"),

@@ -178,7 +178,7 @@ class Topology:
 
 
 TAGGED_PROMISES = ("judge.*", "patterns.*", "restoration.*", "libraries.*", "pipelines.*", "transactions.*", "blocking.*", "*.subscription_is_*")
-TAGGED_PROMISES += ("replica_reads.*",)
+TAGGED_PROMISES += ("replica_reads.*", "busy_clients.retried_*")
 
 TOPOLOGIES = [
     Topology("single", OneServer),
