@@ -1,6 +1,7 @@
 import Observability
 import Sentinel
 import Servers
+import Settings
 
 /// Finds what holds up a pool's commands now, from what the watch knows at every moment.
 struct ServiceRules {
@@ -48,13 +49,12 @@ struct ServiceRules {
                 .slowFailover, needed > Self.forgottenMilliseconds ? .warning : .notice,
                 "a dead master is replaced only after \(DurationText.text(needed)), because of \(timer)", fix: Fix(lower))
         }
-        guard pool.holdMilliseconds < needed else { return }
-        // Whoever turns the hold off wants commands to fail at once.
+        guard pool.holdMilliseconds < needed, !Settings.Failover.isMeantToBeShort(holdMilliseconds: pool.holdMilliseconds) else { return }
         list.add(
-            .shortHold, pool.holdMilliseconds == 0 ? .notice : .warning,
+            .shortHold, .warning,
             "a failover takes about \(seconds) s, which is longer than failover.hold, so commands will be refused meanwhile", lacking: [.shortTimer],
             fix: [
-                "Set `failover.hold: \(seconds + Self.holdMarginSeconds)s`.",
+                "Set `failover.hold: \(seconds + Self.holdMarginSeconds)s`, if the timeout of every client library exceeds that hold.",
                 "If clients cannot wait so long, lower \(timer) instead. The price is that shorter stalls cause a failover, which can lose writes.",
             ])
     }

@@ -398,6 +398,9 @@ package struct Settings: Sendable, Equatable {
         package var clientMemoryBytes: Int
         /// Most bytes of scripts kept per loop.
         package var scriptMemoryBytes: Int
+
+        /// Returns whether a hold is meant to end before a failover does. Libraries commonly give up after 5 s or less, and the hold must end first.
+        package static func isMeantToBeShort(holdMilliseconds: Int) -> Bool { holdMilliseconds < 5000 }
     }
 
     /// The process's identity in the system.

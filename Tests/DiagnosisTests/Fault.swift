@@ -70,11 +70,10 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.pool.moveProblem = "the target does not answer"
             $0.pool.outage = $0.pool.moveProblem
         },
-        Fault(.shortHold, .warning, "`failover.hold: 15s`", holdMilliseconds: 2000),
+        Fault(.shortHold, .warning, "`failover.hold: 15s`, if the timeout of every client library exceeds", holdMilliseconds: 5000),
         Fault(.shortHold, .warning, "lower cluster-node-timeout instead. The price", in: .cluster, holdMilliseconds: 20_000),
         Fault(.slowFailover, .warning, "`SENTINEL SET mymaster down-after-milliseconds 5000`") { $0.pool.topology.downAfterMilliseconds = 3_600_000 },
         Fault(.slowFailover, .notice, "only after 5 min 2 s", in: .cluster) { $0.pool.cluster?.nodeTimeoutMilliseconds = 200_000 },
-        Fault(.shortHold, .notice, "takes about 7 s", holdMilliseconds: 0),
         Fault(.slotsUnserved, .critical, "wait for the failover", in: .cluster) { $0.pool.cluster?.shards[1].isAnswering = false },
         Fault(.slotsUnserved, .critical, "Without a majority of masters", in: .cluster) {
             $0.pool.cluster?.shards[1].isAnswering = false

@@ -22,6 +22,11 @@ import Testing
         #expect(Set(FindingKind.allCases).subtracting(Fault.all.map(\.kind)) == [])
     }
 
+    @Test("a hold that is meant for libraries with short timeouts raises no finding", arguments: [0, 2000, 4000]) func shortHold(hold: Int) throws {
+        #expect(try Scene(.sentinels, holdMilliseconds: hold).findings.map(\.id) == [])
+        #expect(try Scene(.cluster, holdMilliseconds: hold).findings.map(\.id) == [])
+    }
+
     @Test("what only resembles a fault raises no finding") func nearMisses() throws {
         var scene = try Scene(.sentinels, holdMilliseconds: 7000)
         // A server that evicts stays at its limit.

@@ -14,7 +14,7 @@ struct HoldTime {
         let failover = context.settings.failover
         guard let needed, needed > failover.holdMilliseconds, failover.holdMilliseconds > 0 else { return nil }
         if failover.isHoldDefault { return needed }
-        if !isWarned {
+        if !isWarned, !Settings.Failover.isMeantToBeShort(holdMilliseconds: failover.holdMilliseconds) {
             let all = facts.merging(["hold_ms": failover.holdMilliseconds, "needed_ms": needed]) { fact, _ in fact }
             context.log.warning("failover.hold is shorter than a failover of these servers may take", metadata: all.mapValues { "\($0)" })
         }
