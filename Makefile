@@ -37,6 +37,7 @@
 # make kubernetes   all of k8s/ on a real Kubernetes of three nodes on this machine, with faults while clients write (root, micromamba, containerd, podman)
 # make hit-counter  the application of k8s/cluster behind Mastergate and on a Redis Cluster, through failovers (root)
 # make sentinel-clients   redis-py, Celery, Sidekiq and node-redis, which ask listen.sentinel for the master
+# make steady-libraries   node-redis (Debian) and valkey-glide (PyPI) write without pause through a crash and a planned failover (PROGRAM)
 # make job-queues   workers of rq, celery, huey, dramatiq, BullMQ, Channels (PyPI) and, where it is installed, sidekiq behind Mastergate while the master is moved and killed;
 #                   then through outages, beside the same workers without Mastergate; 9,000 subscribers and workers; applications on a cluster, and a migration
 # make containers   the image and compose.yaml, really built and started by podman, and mistreated (root, micromamba)
@@ -47,9 +48,9 @@
 # make guides       every command in README.md and the guides, run as it is written; links, and words that the program says (root, or user namespaces)
 # make conformance  Redis's own test suite through Mastergate (CONFORMANCE='--single unit/type/list', THREADS=4; REDIS_SERVER and REDIS_SUITE for another server)
 # make release-check   the long checks that CI leaves out: instructions, the whole promise matrix on every server, conformance, fuzz, sanitize, job-queues,
-#                   sentinel-clients, http-clients, doctor-judge, browser, status-page, hit-counter, pods, pods-tls and kubernetes
+#                   sentinel-clients, steady-libraries, http-clients, doctor-judge, browser, status-page, hit-counter, pods, pods-tls and kubernetes
 
-.PHONY: instructions release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips failover-waits migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak storms write-histories doctor-judge http-clients check-deploy pods hit-counter job-queues sentinel-clients containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program test-programs benchmarks isolation settings-page
+.PHONY: instructions release-check install uninstall dist packaging-tools help demo test test-integration test-matrix test-servers round-trips failover-waits migration-rate format lint build deb check-deb image allocations bench sanitize fuzz soak storms write-histories doctor-judge http-clients check-deploy pods hit-counter job-queues sentinel-clients steady-libraries containers status-page browser guides conformance dependencies clean pods-tls kubernetes libraries redis python debug-program test-programs benchmarks isolation settings-page
 
 # apt and the build folder each take one user at a time.
 .NOTPARALLEL:
@@ -285,6 +286,10 @@ hit-counter: dependencies build
 sentinel-clients: dependencies build
 	python3 Tests/Tools/sentinel-clients.py
 
+steady-libraries: dependencies $(BUILT)
+	@test -d /usr/share/nodejs/redis && $(call has,node) || $(call install,nodejs node-redis)
+	@python3 -B Tests/Tools/steady-libraries.py --program '$(BUILT)'
+
 job-queues: dependencies build
 	python3 Tests/Tools/job-queues.py
 	python3 -B Tests/Tools/queue-outages.py
@@ -325,6 +330,7 @@ release-check:
 	$(MAKE) sanitize
 	$(MAKE) job-queues
 	$(MAKE) sentinel-clients
+	$(MAKE) steady-libraries
 	$(MAKE) http-clients
 	$(MAKE) doctor-judge
 	$(MAKE) browser
