@@ -64,7 +64,7 @@ package struct DoctorReport {
         let timeout =
             "Commands wait up to \(Self.seconds(forecast.holdMilliseconds)) for a master, "
             + "so clients need a timeout of at least \(Self.seconds(forecast.clientTimeoutMilliseconds))."
-        let remedy: String = "A write can run after a library has given up on it. Raise a shorter timeout, or else lower failover.hold below it."
+        let remedy: String = "With a shorter timeout, a write can run after its caller has given up. Raise the timeout, or lower failover.hold."
         let waiting: [String] = forecast.holdMilliseconds > 0 ? ["  \(timeout)", "  \(remedy)"] : ["  \(timeout)"]
         return heading + servers + pool.sentinels.map { "  sentinel \($0.address)" } + ["  \(duration)"] + machines(pool) + lead(pool) + waiting
     }
