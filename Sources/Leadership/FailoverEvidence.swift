@@ -42,6 +42,8 @@ package struct FailoverEvidence: Sendable {
     package var masterAllowedRestore: Bool?
     /// Whether the master has a file that would keep its role as a replica.
     package var masterKeepsRole = true
+    /// How many replicas a master needs before it takes writes.
+    package var replicaCountForWrites: Int = 0
 
     package init(_ deciders: Deciders) { self.deciders = deciders }
 
@@ -64,6 +66,15 @@ package struct FailoverEvidence: Sendable {
         }
         guard case .sentinels = deciders, !masterKeepsRole || replicas.contains(where: { !$0.keepsRole }) else { return nil }
         return .rolesForgotten
+    }
+
+    /// Not nil if writes would need a replica that cannot be told of its new master now. A leading sentinel goes on telling it, but this
+    /// instance may end before the replica is back. Then writes would stop until `failover-timeout`.
+    var obstacleToWrites: LeadObstacle? {
+        let absent: [Endpoint] = silentReplicas + replicas.filter(\.isLoading).map(\.endpoint)
+        let followerCount: Int = replicas.count { !$0.isLoading } - 1
+        guard case .sentinels = deciders, followerCount < replicaCountForWrites, let needed = absent.map(\.description).min() else { return nil }
+        return LeadObstacle(.replicaSilent, "the replica \(needed) is away, and the next master would take no writes without it")
     }
 
     /// Returns what speaks against any promotion.

@@ -182,6 +182,7 @@ package struct FailoverLead: ~Copyable {
         if let obstacle = evidence.obstacle(to: cause, historyID: position?.historyID) { throw obstacle }
         let succession = try Succession(among: evidence.replicas, demand(), isOutOfReach: evidence.deciders.wouldDepose)
         if case .cluster(let panel) = evidence.deciders, let obstacle = panel.obstacle(toElectionOf: succession.successor) { throw obstacle }
+        if cause.isSign, !succession.isPromoted, let obstacle = evidence.obstacleToWrites { throw obstacle }
         return succession
     }
 

@@ -60,6 +60,27 @@ import Testing
         #expect(instance.stopWrites(at: nil) == "leave command_refused")
     }
 
+    @Test("the sentinels lead if writes need a replica that is away", arguments: [FailoverCause.processEnded, .shutdown, .planned], [1, 2])
+    func absentReplica(cause: FailoverCause, replicaCountForWrites: Int) {
+        for isLoading in [false, true] {
+            let instance = Instance()
+            instance.scene.replicaCountForWrites = replicaCountForWrites
+            if isLoading {
+                instance.scene.replicas.append(replica(4))
+                instance.scene.replicas[2].isLoading = true
+            } else {
+                instance.scene.silent = [endpoint(4)]
+                instance.scene.sentinels = (0..<3).map { Witness(number: $0, missed: [4]) }
+            }
+            if instance.begin(cause) == "stop writes" {
+                _ = instance.stopWrites(at: 100)
+            }
+            let isLed = instance.examine() == "vote s0 in 5"
+            #expect(isLed == (cause == .planned || replicaCountForWrites == 1))
+            #expect(instance.lead.obstacle?.kind == (isLed ? nil : .replicaSilent))
+        }
+    }
+
     @Test("a rescue chooses among the servers that have the writes") func rescue() {
         instance.scene.replicas = [replica(2, offset: 900, history: "stale"), replica(3)]
         _ = instance.begin(.rescue([endpoint(3)]))

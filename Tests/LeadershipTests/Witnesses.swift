@@ -56,6 +56,7 @@ struct Scene {
     var silent: Set<Endpoint> = []
     var probe = FailoverEvidence.Master.refuses
     var isPaused = false
+    var replicaCountForWrites = 0
 
     var panel: SentinelPanel {
         var panel = SentinelPanel(on: master, majority: 2)
@@ -69,6 +70,7 @@ struct Scene {
         evidence.replicas = replicas
         evidence.silentReplicas = silent
         evidence.isPaused = isPaused
+        evidence.replicaCountForWrites = replicaCountForWrites
         return evidence
     }
 }

@@ -79,6 +79,7 @@ final class LeadAttempt {
         evidence.isPaused = shard.isPaused
         evidence.masterAllowedRestore = shard.signs?.permit.isGiven
         evidence.masterKeepsRole = shard.signs?.hasConfigurationFile ?? true
+        evidence.replicaCountForWrites = context.replication.replicaCountForWrites
         let next = EvidenceRound(context, from: evidence) { [weak self] result in
             self?.lastEvidence = result
             self?.advance { lead, now in lead.examined(result, now: now) }

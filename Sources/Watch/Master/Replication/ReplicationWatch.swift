@@ -74,6 +74,8 @@ package final class ReplicationWatch {
 
     private var now: Int { context.loop.nowMilliseconds }
     private var confirms: Bool { context.settings.redis.writes.areConfirmed }
+    /// By `min-replicas-to-write` and `writes.without_replica`.
+    var replicaCountForWrites: Int { max(abs(replicasMin), confirms && context.settings.redis.writes.refusesWithoutReplica ? 1 : 0) }
     /// Links that a reload has cut are settled even if it has turned confirmation off.
     private var runsRounds: Bool { confirms || now < lastRoundsAt }
     private var reportsLosses: Bool { context.settings.redis.writes.reportsLosses }
