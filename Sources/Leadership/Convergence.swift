@@ -55,6 +55,8 @@ package struct Convergence {
     private var followers: Set<Endpoint> = []
     /// Whether the former master has got a plain REPLICAOF. Its clients would get `-READONLY` for ever, unless they are disconnected.
     private var keepsClients: Bool
+    /// The history that the master has taken over, and its latest own one. After a restart, the master itself no longer tells the first.
+    private var lineage: (inherited: String?, latest: String)?
 
     /// - Parameters:
     ///   - former: the former master.
@@ -124,6 +126,15 @@ package struct Convergence {
         }
     }
 
+    /// A master that has restarted from its snapshot still continues what it has taken over. One with any other data does not.
+    package mutating func masterReported(_ report: ReplicationReport) {
+        if let latest = lineage?.latest, latest == report.historyID || latest == report.formerHistoryID {
+            lineage?.latest = report.historyID
+        } else {
+            lineage = (report.formerHistoryID, report.historyID)
+        }
+    }
+
     /// Records that a member will go on refusing its role.
     package mutating func refused(by endpoint: Endpoint) { members[endpoint] = .finished }
 
@@ -132,6 +143,7 @@ package struct Convergence {
 
     /// Returns the members that get their role now, on the connections that brought their testimonies.
     package mutating func orders(in situation: Situation) -> [Endpoint] {
+        masterReported(situation.master)
         var ordered: [Endpoint] = situation.hasLeadingSentinel ? [] : nextReplicas(in: situation)
         if let testimony = due(former, in: situation), follows(former) || isFormerMaster(testimony, situation),
             keepsClients || !situation.hasLeadingSentinel
@@ -152,7 +164,7 @@ package struct Convergence {
         let room: Int = situation.parallelSyncs - replicas.values.count { $0 == .syncing }
         // One that is connected and has other data may follow a stranger at the former master's address.
         let waiting: [ReplicaTestimony] = replicas.keys.compactMap { due($0, in: situation) }.filter { replica in
-            !replica.replication.isConnected || follows(former) || Self.hasFormerHistory(replica, situation)
+            !replica.replication.isConnected || follows(former) || hasFormerHistory(replica)
         }
         return waiting.sorted { $0.rank(having: $0.replication.offset) < $1.rank(having: $1.replication.offset) }.prefix(max(0, room)).map(\.endpoint)
     }
@@ -168,11 +180,11 @@ package struct Convergence {
     private func isFormerMaster(_ testimony: ReplicaTestimony, _ situation: Situation) -> Bool {
         // Any other history is that of another group, or of a later failover whose leader has not told the sentinels yet.
         let hasNoHistory: Bool = testimony.replication.formerHistoryID == nil
-        return Self.hasFormerHistory(testimony, situation) || hasNoHistory && situation.monitoredProcesses.contains(testimony.id)
+        return hasFormerHistory(testimony) || hasNoHistory && situation.monitoredProcesses.contains(testimony.id)
     }
 
-    private static func hasFormerHistory(_ testimony: ReplicaTestimony, _ situation: Situation) -> Bool {
-        guard let history = situation.master.formerHistoryID else { return false }
+    private func hasFormerHistory(_ testimony: ReplicaTestimony) -> Bool {
+        guard let history = lineage?.inherited else { return false }
         return testimony.replication.historyID == history || testimony.replication.formerHistoryID == history
     }
 }

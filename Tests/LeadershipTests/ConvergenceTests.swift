@@ -9,6 +9,7 @@ import Testing
     private struct Group {
         var convergence: Convergence
         var now = 0
+        var master = replicationReport("role:master\nmaster_replid:present\nmaster_replid2:stream")!
 
         init(members: [Int] = [1, 3, 4], isDemoted: Bool = false) {
             convergence = Convergence(former: endpoint(1), isDemoted: isDemoted, failoverTimeoutMilliseconds: 60_000, now: 0)
@@ -23,8 +24,7 @@ import Testing
         }
 
         mutating func orders(confirmedAfter milliseconds: Int = 1, monitored: Set<String> = [], hasLeadingSentinel: Bool = false) -> [Endpoint] {
-            let master = replicationReport("role:master\nmaster_replid:present\nmaster_replid2:stream")!
-            return convergence.orders(
+            convergence.orders(
                 in: .init(
                     confirmedSince: now + milliseconds, master: master, monitoredProcesses: monitored, parallelSyncs: 1,
                     hasLeadingSentinel: hasLeadingSentinel))
@@ -87,6 +87,17 @@ import Testing
         var group = Group()
         group.hears(master(1, continuing: history))
         #expect(group.orders(monitored: ["r1"]) == [])
+    }
+
+    @Test(
+        "after a restart of both, the former master follows only if the master still has what it took over",
+        arguments: ["present", "0", "foreign"], ["stream", "present"])
+    func restartOfBoth(masterContinues: String, formerContinues: String) {
+        var group = Group()
+        group.convergence.masterReported(group.master)
+        group.master = replicationReport("role:master\nmaster_replid:restarted\nmaster_replid2:\(masterContinues)")!
+        group.hears(master(1, process: "second", continuing: formerContinues))
+        #expect(group.orders(monitored: ["second"]) == (masterContinues == "present" && formerContinues == "stream" ? [endpoint(1)] : []))
     }
 
     @Test("a master that loads is awaited beyond the end, and one that shuts down is not disturbed") func loading() {

@@ -50,6 +50,9 @@ final class ChangeFinisher {
     /// Acts on all that is known. Call it after each report of a sentinel, and from time to time.
     func review() {
         adaptMembers()
+        if masterInterest == nil, !lines.isEmpty {
+            observeMaster()
+        }
         for (member, line) in lines { line.interest.intervalMilliseconds = change.convergence.pollMilliseconds(for: member) }
         guard let strayedAt = change.convergence.strayedAt else { return }
         let situation: Situation? = situation
@@ -94,10 +97,20 @@ final class ChangeFinisher {
     private func askDeciders(about strayedAt: Int) {
         guard now > strayedAt, askedAt <= strayedAt || now - askedAt >= Self.patienceMilliseconds else { return }
         askedAt = now
-        masterInterest =
-            masterInterest ?? context.observers.observe(master, .replication) { [weak self] in if case .answered = $0 { self?.review() } }
         masterInterest?.ask()
         watch.askArbiters()
+    }
+
+    /// The master is asked at once, because it tells whose history it has taken over only until its next restart.
+    private func observeMaster() {
+        masterInterest = context.observers.observe(master, .replication) { [weak self] event in
+            guard let self, case .answered(let report, _) = event else { return }
+            if report.information.isUsableMaster, let replication = report.information.replication {
+                change.convergence.masterReported(replication)
+            }
+            review()
+        }
+        masterInterest?.ask()
     }
 
     private func observed(_ member: Endpoint, _ event: ServerInterest.Event) {
