@@ -57,9 +57,22 @@ struct SuccessionRules {
             list.add(
                 .addressUnreachable, severity, at: address, "the replica \(address) can be promoted, but Mastergate cannot reach it",
                 lacking: [.contactWith(address)], fix: replica.fault?.fix(doOthersAccept: true) ?? [ContactFault.announcedAddressStep])
+        } else if let stray = formerMaster(of: replica), let endpoint = pool.topology.master?.endpoint {
+            list.add(
+                .replicaDown, .notice, at: address, "the replica \(address) was left behind in a failover: it still follows \(stray), not \(master)",
+                fix: [
+                    "The sentinels attach it after their failover-timeout.",
+                    .run("REPLICAOF \(endpoint.host) \(endpoint.port)", after: "To attach it now, go to \(address) and run"),
+                ])
         } else if !replica.follows {
             explainAbsence(of: replica)
         }
+    }
+
+    /// Returns the other member of the group that `replica` is told to follow, if that member passes on none of the master's writes.
+    private func formerMaster(of replica: ServerEvidence) -> String? {
+        guard pool.settings.source == .sentinels, replica.state.isServing, let followed = replica.vitals?.master?.description else { return nil }
+        return group.replicas.first { $0.address == followed && !$0.follows }?.address
     }
 
     private func explainAbsence(of replica: ServerEvidence) {

@@ -353,6 +353,11 @@ struct Fault: Sendable, CustomTestStringConvertible {
         Fault(.noReplica, .warning, "cluster-replica-no-failover no", in: .cluster) { $0.changeReplicas { $0.isEligible = false } },
         Fault(.replicaDown, .notice, "Start each replica that is down") { $0.replicas[0].state = .unreachable },
         Fault(.replicaDown, .notice, "is not connected to its master") { $0.replicas[0].vitals?.isLinkedToMaster = false },
+        Fault(.replicaDown, .notice, "go to replica1:6379 and run `REPLICAOF master 6379`") {
+            $0.replicas[0].vitals?.master = .init(host: "replica2", port: 6379)
+            $0.replicas[0].vitals?.isLinkedToMaster = false
+            $0.replicas[1].state = .unreachable
+        },
         Fault(.replicaDown, .warning, "is a second master", in: .fixed) {
             $0.replicas[0].vitals?.isLinkedToMaster = false
             $0.replicas[0].vitals?.isReplica = false
