@@ -454,8 +454,9 @@ def read_replicas(cluster, began):
     wait('an answer', lambda: client.command('GET', 'kept') == 'yes')
     answer = str(client.command('SET', 'kept', 'no'))
     assert answer.startswith('NOPERM'), answer
-    servers = [server.ask('INFO', 'commandstats') for server in cluster.servers if server not in cluster.masters()]
-    assert any('cmdstat_get:' in answer for answer in servers), 'no replica was asked'
+    replicas = [server for server in cluster.servers if server not in cluster.masters()]
+    # The master answers the first reads, until Mastergate has checked a replica.
+    wait('a replica to be asked', lambda: client.command('GET', 'kept') and any('cmdstat_get:' in each.ask('INFO', 'commandstats') for each in replicas), 5.0)
     reader.stop()
     tell('a second Mastergate answered reads from a replica and refused to write', began)
 
