@@ -15,11 +15,13 @@ named() {
 }
 # What completes every name, where that is needed.
 completed() { for name in $1; do printf '%s ' "$name${DOMAIN:-}"; done; }
+# A filter that completes names anew, because a volume may come from another namespace.
+in_this_domain() { sed "s/\.[^. ]*\.svc\.[^ \"]*/${DOMAIN:-&}/"; }
 SELF=$SELF${DOMAIN:-}
 SERVERS=$(completed "$(named redis "$SERVERS")")
 SENTINELS=$(completed "$(named sentinel "$SENTINELS")")
 # The master when nothing has ever run; afterwards the sentinels say who it is.
-# shellcheck disable=SC2034 # redis.sh uses it
+# shellcheck disable=SC2034 # role.sh uses it
 FIRST_MASTER=${SERVERS%% *}
 
 DATA=${DATA:-/data}
@@ -27,19 +29,26 @@ REDIS_PASSWORD_FILE=${REDIS_PASSWORD_FILE:-/secrets/redis}
 SENTINEL_PASSWORD_FILE=${SENTINEL_PASSWORD_FILE:-/secrets/sentinel}
 # shellcheck source=k8s/base/scripts/passwords.sh
 . "$HERE/passwords.sh"
+# shellcheck source=k8s/base/scripts/waits.sh
+. "$HERE/waits.sh"
 # Each with the former one after it, while that still counts.
 REDIS_PASSWORDS=$(passwords_of redis "$REDIS_PASSWORD_FILE")
 SENTINEL_PASSWORDS=$(passwords_of sentinel "$SENTINEL_PASSWORD_FILE")
 
-# ask PORT "PASSWORD..." HOST WORD...: the answer, one line for each string. The password goes by the environment, where no
-# list of processes shows it.
+# A password may change during a long wait.
+refresh_passwords() {
+    if known=$(passwords_of redis "$REDIS_PASSWORD_FILE"); then REDIS_PASSWORDS=$known; fi
+    if known=$(passwords_of sentinel "$SENTINEL_PASSWORD_FILE"); then SENTINEL_PASSWORDS=$known; fi
+}
+
+# ask PORT "PASSWORD..." HOST WORD...: the answer, one line for each string.
 ask() {
     port=$1
     known=$2
     host=$3
     shift 3
     for password in $known; do
-        answer=$(REDISCLI_AUTH=$password timeout 1 redis-cli ${TLS_DIR:+--tls --cacert "$TLS_DIR/ca.crt"} -h "$host" -p "$port" --raw "$@" 2>/dev/null) || return
+        answer=$(cli 1 "$password" -h "$host" -p "$port" --raw "$@" 2>/dev/null) || return
         case $answer in NOAUTH*) continue ;; esac
         printf '%s\n' "$answer"
         return
@@ -73,21 +82,22 @@ master_by_majority() {
     return 1
 }
 
-# The names of the other servers that say of themselves that they are the master.
-masters_among_servers() {
-    # All at once: each that is gone takes a second.
+# answers FUNCTION: what the function prints for each other server. All are asked at once, because each that is gone takes a second.
+answers() {
     for server in $SERVERS; do
-        [ "$server" = "$SELF" ] && continue
-        { [ "$(ask_redis "$server" ROLE | head -n 1)" != master ] || echo "$server"; } &
+        if [ "$server" != "$SELF" ]; then "$1" "$server" & fi
     done
     wait
 }
 
-# The names of the other servers that have keys, or are loading them.
-servers_with_data() {
-    for server in $SERVERS; do
-        [ "$server" = "$SELF" ] && continue
-        case $(ask_redis "$server" INFO) in *loading:1* | *:keys=*) echo "$server" ;; esac &
-    done
-    wait
+first_answer() { answers "$1" | sort | head -n 1; }
+
+name_if_master() { [ "$(ask_redis "$1" ROLE | head -n 1)" != master ] || echo "$1"; }
+
+# The names of the other servers that say of themselves that they are the master.
+masters_among_servers() { answers name_if_master | sort; }
+
+how_to_demote() {
+    echo "Choose the one with the right data. For each other master, which then loses its data, run:" \
+        "$(entering OTHER) sh /scripts/cli.sh REPLICAOF CHOSEN 6379"
 }

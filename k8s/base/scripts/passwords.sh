@@ -12,6 +12,27 @@ say() { echo "$(date -u +%FT%TZ) $SELF: $*"; }
 PASSWORD_OVERLAP=${PASSWORD_OVERLAP:-600}
 PASSWORD_PAUSE=${PASSWORD_PAUSE:-5}
 
+# cli SECONDS PASSWORD ARGUMENT...: redis-cli with a time limit. The password goes by the environment, where no list of processes shows it.
+# This does without timeout(1): that of BusyBox leaves an orphan, which Redis, as the container's first process, never reaps.
+cli() (
+    sleep "$1" >/dev/null 2>&1 &
+    alarm=$!
+    export REDISCLI_AUTH="$2"
+    shift 2
+    exec 3<&0
+    (
+        redis-cli ${TLS_DIR:+--tls --cacert "$TLS_DIR/ca.crt"} "$@" <&3 &
+        trap 'kill -KILL $! 2>/dev/null' TERM
+        status=0
+        wait $! 2>/dev/null || status=$?
+        wait 2>/dev/null
+        kill -KILL "$alarm" 2>/dev/null || :
+        exit "$status"
+    ) &
+    if wait "$alarm" 2>/dev/null; then kill $! 2>/dev/null || :; fi
+    wait $! 2>/dev/null
+)
+
 # passwords_of NAME FILE: prints the password in FILE, and after it the one before while that still counts.
 passwords_of() {
     memory=$DATA/password-$1
@@ -43,7 +64,7 @@ is_refused() {
     port=$2
     shift 2
     for host; do
-        case $(REDISCLI_AUTH=$candidate timeout 1 redis-cli ${TLS_DIR:+--tls --cacert "$TLS_DIR/ca.crt"} -h "$host" -p "$port" PING 2>&1) in *NOAUTH* | *WRONGPASS*) return 0 ;; esac
+        case $(cli 1 "$candidate" -h "$host" -p "$port" PING 2>&1) in *NOAUTH* | *WRONGPASS*) return 0 ;; esac
     done
     return 1
 }
@@ -96,7 +117,7 @@ tell() {
     known=$2
     shift 2
     for password in $known; do
-        case $(echo "$*" | REDISCLI_AUTH=$password timeout 2 redis-cli ${TLS_DIR:+--tls --cacert "$TLS_DIR/ca.crt"} -p "$port" 2>&1) in OK) return 0 ;; esac
+        case $(echo "$*" | cli 2 "$password" -p "$port" 2>&1) in OK) return 0 ;; esac
     done
     return 1
 }

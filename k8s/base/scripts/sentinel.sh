@@ -12,45 +12,76 @@ HERE=$(dirname "$0")
 FILE=$DATA/sentinel.conf
 umask 077
 
-quorum=$(($(echo "$SENTINELS" | wc -w) / 2 + 1))
-if grep -q "^sentinel monitor $MASTER_NAME " "$FILE" 2>/dev/null; then
-    # All but what may have changed outside: passwords, times, TLS, and how many there are. Who is no longer there would count for a
-    # majority for ever.
+# The first process of a container ignores this signal otherwise, and a pod that waits could not be deleted in time.
+trap 'exit 143' TERM
+
+sentinel_count=$(echo "$SENTINELS" | wc -w)
+quorum=$((sentinel_count / 2 + 1))
+
+# Prints the file without what may have changed outside: passwords, times, TLS, the domain, and the members. A sentinel that is no longer there
+# would count for a majority for ever.
+former_state() {
     grep -v -e "^sentinel auth-pass " -e "^sentinel sentinel-pass " -e "^requirepass " -e "^user default " -e "^port " -e "^tls-" \
-        -e "^sentinel down-after-milliseconds " -e "^sentinel failover-timeout " "$FILE" |
-        awk -v all=" $SERVERS$SENTINELS" -v quorum="$quorum" '
-            $2 ~ /^known-(sentinel|replica|slave)$/ && !index(all, " " $4 " ") { next }
+        -e "^sentinel down-after-milliseconds " -e "^sentinel failover-timeout " "$FILE" | in_this_domain |
+        awk -v all=" $SENTINELS" -v quorum="$quorum" '
+            $2 ~ /^known-(replica|slave)$/ { next }
+            $2 == "known-sentinel" && !index(all, " " $4 " ") { next }
             $2 == "monitor" { $6 = quorum }
-            { print }' >"$FILE.new"
-    say "back again: $(sed -n 's/^\(sentinel monitor .*\)/\1/p' "$FILE.new")"
+            { print }'
+}
+
+first_state() {
+    echo "dir $DATA"
+    # Names outlive addresses. Both must stand before the master's name does.
+    echo "sentinel resolve-hostnames yes"
+    echo "sentinel announce-hostnames yes"
+    echo "sentinel announce-ip $SELF"
+    echo "sentinel monitor $MASTER_NAME $master 6379 $quorum"
+}
+
+# Sets $master, if the other sentinels or the servers leave no doubt.
+knows_master() {
+    master=$(master_by_majority) && return 0
+    master=$(masters_among_servers)
+    case $master in
+    '')
+        report_wait "this volume is empty, and no server is a master" "The servers' logs say why. If the master is lost for good," \
+            "choose the replica with the newest data, and run: $(entering CHOSEN) sh /scripts/cli.sh REPLICAOF NO ONE"
+        ;;
+    *[![:graph:]]*) report_wait "several servers are masters: $(echo "$master" | tr '\n' ' ')" "$(how_to_demote)" ;;
+    *) return 0 ;;
+    esac
+    return 1
+}
+
+# The list is made anew at each start. While names do not resolve, a sentinel writes the master's name in place of each replica's, and it
+# would refuse that file.
+list_replicas() {
+    # A master that an operator has given by its address must not be listed as its own replica.
+    case " $SERVERS" in
+    *" $master "*) listed=$SERVERS ;;
+    *) listed=$(in_this_domain <"$FILE" 2>/dev/null | awk '$2 ~ /^known-(replica|slave)$/ { printf "%s ", $4 }') ;;
+    esac
+    for server in $SERVERS; do
+        case " $listed" in *" $server "*) [ "$server" = "$master" ] || echo "sentinel known-replica $MASTER_NAME $server 6379" ;; esac
+    done
+}
+
+if grep -q "^sentinel monitor $MASTER_NAME " "$FILE" 2>/dev/null; then
+    former_state >"$FILE.new"
+    master=$(awk -v name="$MASTER_NAME" '$2 == "monitor" && $3 == name { print $4 }' "$FILE.new")
 else
     waited=0
-    while :; do
-        if master=$(master_by_majority); then
-            say "the other sentinels name $master"
-            break
-        fi
-        master=$(masters_among_servers)
-        case $master in
-        '') [ $((waited % 10)) -gt 0 ] || say "waiting for a master" ;;
-        *[![:graph:]]*) [ $((waited % 10)) -gt 0 ] || say "several servers are masters, and it takes a person to choose:" "$master" ;;
-        *)
-            say "$master is the master"
-            break
-            ;;
-        esac
+    until knows_master; do
         sleep 1
         waited=$((waited + 1))
+        refresh_passwords
     done
-    {
-        echo "dir $DATA"
-        # Names outlive addresses. Both must stand before the master's name does.
-        echo "sentinel resolve-hostnames yes"
-        echo "sentinel announce-hostnames yes"
-        echo "sentinel announce-ip $SELF"
-        echo "sentinel monitor $MASTER_NAME $master 6379 $quorum"
-    } >"$FILE.new"
+    first_state >"$FILE.new"
 fi
+list_replicas >>"$FILE.new"
+say "watching the master $master, with a quorum of $quorum among $sentinel_count sentinels"
+
 # shellcheck disable=SC2086 # a list of words
 shown=$(password_for_others "$SENTINEL_PASSWORDS" 26379 $SENTINELS)
 # shellcheck disable=SC2086
