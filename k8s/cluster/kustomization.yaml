@@ -18,7 +18,7 @@ configMapGenerator:
   - name: redis-cluster-nodes
     envs: [cluster.env]
   - name: redis-cluster-scripts
-    files: [scripts/start-node.sh, scripts/stop-node.sh, scripts/create-cluster.sh]
+    files: [scripts/start-node.sh, scripts/stop-node.sh, scripts/create-cluster.sh, scripts/join-cluster.sh, scripts/nodes.sh]
   - name: redis-cluster-config
     files: [redis.conf]
   - name: mastergate-config

@@ -73,17 +73,19 @@ spec:
             tcpSocket: {port: redis}
             periodSeconds: 2
             failureThreshold: 150
-          # An update goes on to the next node once this one has its master's data.
+          # An update goes on to the next node once this one has its master's data. A node with a new volume is a master, but of no cluster.
           readinessProbe:
             exec:
               command:
                 - sh
                 - -c
-                - REDISCLI_AUTH=$(cat /run/secrets/redis/password) redis-cli INFO replication | grep -q -e ^role:master -e ^master_link_status:up
+                - export REDISCLI_AUTH="$(cat /run/secrets/redis/password)";
+                  redis-cli INFO replication | grep -q -e ^role:master -e ^master_link_status:up &&
+                  redis-cli CLUSTER INFO | grep -qE '^cluster_known_nodes:([2-9]|1[0-9])'
             periodSeconds: 5
             timeoutSeconds: 2
           livenessProbe:
-            exec: {command: [sh, -c, 'REDISCLI_AUTH=$(cat /run/secrets/redis/password) timeout 9 redis-cli PING']}
+            exec: {command: [sh, -c, 'export REDISCLI_AUTH="$(cat /run/secrets/redis/password)"; exec redis-cli PING']}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6

@@ -7,8 +7,13 @@ export REDISCLI_AUTH
 
 addresses=
 for name in $NODES; do
-    until [ "$(timeout 1 redis-cli -h "$name${DOMAIN:-}" PING 2>/dev/null)" = PONG ]; do sleep 1; done
-    address=$(getent ahostsv4 "$name${DOMAIN:-}" | head -n 1 | cut -d ' ' -f 1)
+    waited=0
+    until [ "$(timeout 1 redis-cli -h "$name${DOMAIN:-}" PING 2>/dev/null)" = PONG ]; do
+        [ $((waited % 30)) -gt 0 ] || echo "waiting, because $name does not answer. The cluster is made when all nodes run."
+        sleep 1
+        waited=$((waited + 1))
+    done
+    address=$(getent ahosts "$name${DOMAIN:-}" | head -n 1 | cut -d ' ' -f 1)
     addresses="$addresses $address:6379"
     known=$(timeout 1 redis-cli -h "$address" CLUSTER INFO | tr -d '\r' | sed -n 's/^cluster_known_nodes://p')
     if [ "$known" -gt 1 ]; then

@@ -6,23 +6,17 @@
 # were made anew at once none is: so it introduces itself to every name until each of them is connected.
 set -eu
 
-DATA=${DATA:-/data}
 CONFIG=${CONFIG:-/config/redis.conf}
-SELF=$SELF${DOMAIN:-}
-REDIS_PASSWORD_FILE=${PASSWORD_FILE:-/run/secrets/redis/password}
-# shellcheck source=k8s/base/scripts/passwords.sh
-. "${COMMON:-/common}/passwords.sh"
-PASSWORDS=$(passwords_of redis "$REDIS_PASSWORD_FILE")
+# shellcheck source=k8s/cluster/scripts/nodes.sh
+. "$(dirname "$0")/nodes.sh"
+# shellcheck source=k8s/base/scripts/modules.sh
+. "$COMMON/modules.sh"
+# shellcheck source=k8s/base/scripts/volume.sh
+. "$COMMON/volume.sh"
+# shellcheck source=k8s/base/scripts/waits.sh
+. "$COMMON/waits.sh"
 
-node() { REDISCLI_AUTH=${PASSWORDS%% *} timeout 1 redis-cli -h "$POD_IP" --raw "$@" 2>/dev/null; }
-
-# Prints the present addresses of the others.
-others() {
-    for name in $NODES; do
-        name=$name${DOMAIN:-}
-        [ "$name" = "$SELF" ] || getent ahostsv4 "$name" | head -n 1 | cut -d ' ' -f 1
-    done
-}
+node() { ask "$POD_IP" "$@"; }
 
 # Whether this node is connected with every other one where that is now.
 is_whole() {
@@ -50,6 +44,8 @@ introduce() {
         fi
         whole=0
         for address in $addresses; do
+            # A node with a new volume would join as a master without slots, and then count as ready.
+            is_member "$address" || continue
             # Meeting a node that is connected replaces the link to it, and a vote that is on its way gets lost.
             echo "$view" | grep -F " $address:6379@" | grep -v -e fail -e noaddr | grep -q " connected" || node CLUSTER MEET "$address" 6379 >/dev/null || true
         done
@@ -74,8 +70,25 @@ keep_replicating() {
 }
 keep_replicating &
 
-# A node that has never been in a cluster waits for the Job that makes one.
-if [ -f "$DATA/nodes.conf" ] && [ "$(grep -c connected "$DATA/nodes.conf")" -gt 1 ]; then introduce & fi
+# A node that has never been in a cluster waits for the Job that makes one. If the cluster exists already, an operator adds the node.
+await_cluster() {
+    waited=0
+    while sleep 5 && kill -0 $$ 2>/dev/null; do
+        if known=$(passwords_of redis "$REDIS_PASSWORD_FILE"); then PASSWORDS=$known; fi
+        waited=$((waited + 5))
+        member=$(some_member)
+        if is_member "$POD_IP"; then return; fi
+        if [ -n "$member" ]; then
+            report_wait "this volume is new, and the cluster of $member does not know this node" \
+                "To join it as a replica, run: $(entering "$SELF") sh /scripts/join-cluster.sh"
+        else
+            report_wait "no node is in a cluster" "The Job create-cluster makes one when all nodes answer. If that Job is gone, apply the manifests again."
+        fi
+    done
+}
+
+if [ -f "$DATA/nodes.conf" ] && [ "$(grep -c connected "$DATA/nodes.conf")" -gt 1 ]; then introduce & else await_cluster & fi
+warn_of_small_volume
 
 names=
 for name in $NODES; do names="$names $name${DOMAIN:-}"; done
@@ -86,13 +99,13 @@ follow_server "$PASSWORDS" "$shown" $names &
 
 umask 077
 {
-    # Without a bound the kernel kills the server. The rest is for copies while it saves, buffers and fragmentation.
-    if [ "${MEMORY_LIMIT:-0}" -gt 0 ]; then echo "maxmemory $((MEMORY_LIMIT * 60 / 100))"; fi
+    if [ "$DEFAULT_MAXMEMORY" -gt 0 ]; then echo "maxmemory $DEFAULT_MAXMEMORY"; fi
     echo "include $CONFIG"
+    modules_beside "$CONFIG"
     echo "dir $DATA"
     echo "cluster-announce-ip $POD_IP"
     echo "cluster-announce-hostname $SELF"
     accepting "$PASSWORDS"
     echo "masterauth $shown"
-} >"$DATA/redis.conf"
-exec redis-server "$DATA/redis.conf"
+} >"$OWN_CONFIG"
+exec redis-server "$OWN_CONFIG"

@@ -3,17 +3,8 @@
 # milliseconds, instead of until the others have noticed the loss.
 set -eu
 
-DATA=${DATA:-/data}
-REDIS_PASSWORD_FILE=${PASSWORD_FILE:-/run/secrets/redis/password}
-# shellcheck source=k8s/base/scripts/passwords.sh
-. "${COMMON:-/common}/passwords.sh"
-PASSWORDS=$(passwords_of redis "$REDIS_PASSWORD_FILE")
-
-ask() {
-    host=$1
-    shift
-    REDISCLI_AUTH=${PASSWORDS%% *} timeout 1 redis-cli -h "$host" --raw "$@" 2>/dev/null
-}
+# shellcheck source=k8s/cluster/scripts/nodes.sh
+. "$(dirname "$0")/nodes.sh"
 
 is_master() { [ "$(ask "$POD_IP" ROLE | head -n 1)" = master ]; }
 
