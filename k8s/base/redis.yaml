@@ -82,7 +82,7 @@ spec:
             timeoutSeconds: 2
           # Any answer will do, also that it is busy or loading. One that is frozen gives none, and its port would still be open.
           livenessProbe:
-            exec: {command: [sh, -c, 'REDISCLI_AUTH=$(cat "$REDIS_PASSWORD_FILE") timeout 9 redis-cli ${TLS_DIR:+--tls --cacert "$TLS_DIR/ca.crt"} PING']}
+            exec: {command: [sh, -c, 'export REDISCLI_AUTH="$(cat "$REDIS_PASSWORD_FILE")"; exec redis-cli ${TLS_DIR:+--tls --cacert "$TLS_DIR/ca.crt"} PING']}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6

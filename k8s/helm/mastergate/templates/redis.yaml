@@ -111,7 +111,7 @@ spec:
             timeoutSeconds: 2
           # Any answer will do. One that is frozen gives none.
           livenessProbe:
-            exec: {command: [sh, -c, 'REDISCLI_AUTH=$(cat "$REDIS_PASSWORD_FILE") timeout 9 {{ $ask }} PING']}
+            exec: {command: [sh, -c, 'export REDISCLI_AUTH="$(cat "$REDIS_PASSWORD_FILE")"; exec {{ $ask }} PING']}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
