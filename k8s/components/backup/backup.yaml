@@ -49,7 +49,8 @@ spec:
                 - configMapRef: {name: redis-cluster}
               resources:
                 requests: {cpu: 50m, memory: 32Mi, ephemeral-storage: 16Mi}
-                limits: {cpu: 500m, memory: 128Mi, ephemeral-storage: 64Mi}
+                # The check of the file loads each value whole, and one value may be all data.
+                limits: {cpu: 500m, memory: 512Mi, ephemeral-storage: 64Mi}
               securityContext:
                 allowPrivilegeEscalation: false
                 readOnlyRootFilesystem: true

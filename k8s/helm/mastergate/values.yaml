@@ -20,7 +20,8 @@ redis:
   resources:
     requests: {cpu: 100m, memory: 512Mi, ephemeral-storage: 16Mi}
     limits: {cpu: "1", memory: 512Mi, ephemeral-storage: 64Mi}
-  # Volumes stay when the release is uninstalled. An empty class is the cluster's own.
+  # Volumes stay when the release is uninstalled. An empty class is the cluster's own. A server's volume needs four times its maxmemory,
+  # which is 60 % of its memory limit: 2Gi suit the limit above. An upgrade cannot change these sizes; k8s/README.md says how to expand a claim.
   storage: {class: "", servers: 1Gi, sentinels: 64Mi}
   # How long the master may be silent before another takes over, in milliseconds.
   downAfter: 5000
@@ -43,7 +44,7 @@ backup:
   # So many are kept.
   keep: 14
   storage: {class: "", size: 5Gi}
-  # A restore holds all data once more.
+  # A restore holds all data once more, and a backup the largest value. So give them the memory of a server.
   memory: 512Mi
 
 # Each password either as text (value) or in a Secret of yours (secret, key). One that changes is taken over without a restart.

@@ -75,6 +75,8 @@ replacements:
         fieldPaths:
           - spec.template.spec.containers.[name=redis].resources.requests.memory
           - spec.template.spec.containers.[name=redis].resources.limits.memory
-      # It holds all data too.
+      # A restore holds all data too, and a backup the largest value.
+      - select: {kind: CronJob, name: backup}
+        fieldPaths: [spec.jobTemplate.spec.template.spec.containers.0.resources.limits.memory]
       - select: {kind: CronJob, name: restore}
         fieldPaths: [spec.jobTemplate.spec.template.spec.containers.0.resources.limits.memory]

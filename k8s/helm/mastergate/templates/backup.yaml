@@ -75,7 +75,7 @@ spec:
                 {{- end }}
               resources:
                 requests: {cpu: 50m, memory: 64Mi, ephemeral-storage: 16Mi}
-                limits: {cpu: "1", memory: {{ ternary $v.memory "128Mi" $restores }}, ephemeral-storage: 64Mi}
+                limits: {cpu: "1", memory: {{ $v.memory }}, ephemeral-storage: 64Mi}
               securityContext:
                 {{- include "mastergate.container" $ | nindent 16 }}
               volumeMounts:
