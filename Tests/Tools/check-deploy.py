@@ -163,9 +163,26 @@ def check_overlays():
                 file.write(re.sub(r'^  # (- \.\./\.\./components/)', r'  \1', text, flags=re.M))
             if path := built(whole, folder):
                 check_manifests(whole, path, folder)
+            check_numbers(overlay, folder)
         check_chart(folder)
     finally:
         shutil.rmtree(folder)
+
+
+def check_numbers(overlay, folder):
+    """An overlay that changes the numbers of cluster.env gets as many pods."""
+    name = overlay + '-with-five'
+    shutil.copytree(os.path.join(folder, overlay), os.path.join(folder, name))
+    path = os.path.join(folder, name, 'kustomization.yaml')
+    with open(path) as file:
+        text = file.read()
+    heading = 'configMapGenerator:\n'
+    entry = '  - {name: redis-cluster, behavior: merge, literals: [SERVERS=5, SENTINELS=5]}\n'
+    with open(path, 'w') as file:
+        file.write(text.replace(heading, heading + entry) if heading in text else text + heading + entry)
+    if path := built(name, folder):
+        counts = [re.search(r'^  replicas: (\d+)', text, re.M)[1] for text in documents(path) if '\nkind: StatefulSet' in text]
+        report('five servers and sentinels in %s' % overlay, [] if counts == ['5', '5'] else ['the numbers of pods are %s' % counts])
 
 
 def check_chart(folder):

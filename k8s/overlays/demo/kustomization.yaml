@@ -30,6 +30,16 @@ secretGenerator:
   - name: client-password
     literals: [clients=demo-only-clients]
     options: {disableNameSuffixHash: true}
+replacements:
+  # If this file changes SERVERS or SENTINELS of base/cluster.env, the numbers of pods follow.
+  - source: {kind: ConfigMap, name: redis-cluster, fieldPath: data.SERVERS}
+    targets:
+      - select: {kind: StatefulSet, name: redis}
+        fieldPaths: [spec.replicas]
+  - source: {kind: ConfigMap, name: redis-cluster, fieldPath: data.SENTINELS}
+    targets:
+      - select: {kind: StatefulSet, name: sentinel}
+        fieldPaths: [spec.replicas]
 patches:
   - path: private-clients.yaml
     target: {kind: Deployment, name: mastergate, labelSelector: app.kubernetes.io/name=mastergate}

@@ -51,6 +51,15 @@ patches:
       - op: remove
         path: /spec/replicas
 replacements:
+  # If this file changes SERVERS or SENTINELS of base/cluster.env, the numbers of pods follow.
+  - source: {kind: ConfigMap, name: redis-cluster, fieldPath: data.SERVERS}
+    targets:
+      - select: {kind: StatefulSet, name: redis}
+        fieldPaths: [spec.replicas]
+  - source: {kind: ConfigMap, name: redis-cluster, fieldPath: data.SENTINELS}
+    targets:
+      - select: {kind: StatefulSet, name: sentinel}
+        fieldPaths: [spec.replicas]
   - source: {kind: ConfigMap, name: settings, fieldPath: data.host}
     targets:
       - select: {kind: Ingress, name: mastergate}
