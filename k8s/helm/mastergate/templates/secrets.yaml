@@ -13,7 +13,9 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}
-  {{- include "mastergate.metadata" (dict "root" . "component" "mastergate") | nindent 2 }}
+  {{- /* The volumes outlast the release, so the passwords do too: a later installation finds them. */}}
+  {{- $annotations := ternary (dict "helm.sh/resource-policy" "keep") (dict) .Values.redis.enabled }}
+  {{- include "mastergate.metadata" (dict "root" . "component" "mastergate" "annotations" $annotations) | nindent 2 }}
 type: Opaque
 data:
   {{- toYaml $data | nindent 2 }}
