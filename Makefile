@@ -32,7 +32,8 @@
 # make http-clients the gateway used by requests, websockets, msgpack, upstash-redis, curl, httpx over HTTP/2, read by h11 (PyPI); then behind
 #                   nginx, Caddy, Varnish and Apache, those that are installed
 # make check-deploy docker/ and k8s/ by the tools of their trades: hadolint, kubernetes-validate, checkov, systemd-analyze and more
-# make pods         the start scripts of k8s/ with real servers and sentinels in network namespaces: what survives what (root)
+# make pods         the start scripts of k8s/ with real servers and sentinels in network namespaces: what survives what; then cold starts
+#                   in random order (root; STARTS='--seeds 30')
 # make pods-tls     the same scripts with TLS on every leg, and a certificate that is renewed (root)
 # make kubernetes   all of k8s/ on a real Kubernetes of three nodes on this machine, with faults while clients write (root, micromamba, containerd, podman)
 # make hit-counter  the application of k8s/cluster behind Mastergate and on a Redis Cluster, through failovers (root)
@@ -271,7 +272,9 @@ check-deploy: dependencies build
 	python3 Tests/Tools/check-deploy.py
 
 pods: dependencies build
+	@$(call provide,busybox,busybox)
 	python3 Tests/Tools/pods.py
+	python3 -B Tests/Tools/cold-starts.py $(STARTS)
 
 kubernetes: dependencies build
 	@$(call require,containerd runc conntrack podman buildah debootstrap nft ip curl,containerd runc conntrack podman buildah debootstrap nftables iproute2 netavark curl)

@@ -34,6 +34,8 @@ class Names(threading.Thread):
     def __init__(self):
         super().__init__(daemon=True)
         self.lock, self.records, self.outside, self.slow = threading.Lock(), {}, [], set()
+        # For so many seconds each answer is kept, also "no such name", as by CoreDNS.
+        self.cache_seconds, self.kept = 0, {}
         self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self.socket.bind((HERE, 53))
 
@@ -53,10 +55,15 @@ class Names(threading.Thread):
             with self.lock:
                 found = [a for (host, service), a in self.records.items()
                          if name in ('%s.%s.%s.svc.cluster.local' % (host, service, NAMESPACE), '%s.%s.svc.cluster.local' % (service, NAMESPACE))]
+            if name not in self.kept or time.monotonic() >= self.kept[name][0]:
+                self.kept[name] = time.monotonic() + self.cache_seconds, found
+            found = self.kept[name][1]
             addresses = found if kind == 1 else []
             head = query[:2] + struct.pack('!HHHHH', 0x8580 | (0 if found else 3), 1, len(addresses), 0, 0)
             answers = b''.join(b'\xc0\x0c' + struct.pack('!HHIH', 1, 1, 1, 4) + socket.inet_aton(a) for a in addresses)
-            self.socket.sendto(head + question + answers, peer)
+            # The pod that has asked may be gone.
+            with contextlib.suppress(OSError):
+                self.socket.sendto(head + question + answers, peer)
 
 
 def environment_file(folder):
@@ -110,6 +117,7 @@ class Pod:
                               CONFIG=os.path.join(self.manifests, 'redis.conf'), REDIS_PASSWORD_FILE=self.secret('redis'),
                               PASSWORD_FILE=self.secret('redis'), SENTINEL_PASSWORD_FILE=self.secret('sentinel'),
                               PASSWORD_OVERLAP=str(OVERLAP), PASSWORD_PAUSE=str(PAUSE), COMMON=os.path.join(BASE, 'scripts'), **environment)
+        self.variables.update(self.cluster.overrides)
         self.process = self.spawn(['sh', os.path.join(self.manifests, 'scripts', self.script)])
 
     def secret(self, name):
@@ -190,6 +198,8 @@ class Job(Pod):
 class Cluster:
     def __init__(self, folder):
         self.folder = folder
+        # Variables of all servers and sentinels, in place of those of the manifests.
+        self.overrides = {}
         os.chmod(folder, 0o755)
         self.write('resolv.conf', 'nameserver %s\nsearch %s.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n' % (HERE, NAMESPACE))
         self.write('hosts', '127.0.0.1 localhost\n')
