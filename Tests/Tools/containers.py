@@ -302,6 +302,21 @@ def check_first_answer(is_tuned):
     tell('start of the process to the first answer: %s ms' % ', '.join('%d' % t for t in times))
 
 
+def start_cold():
+    """All stop, and the first server loses its volume. It starts while the other servers still wait for the sentinels."""
+    for name in SENTINELS + SERVERS:
+        run('podman', 'stop', '-t', '5', container(name))
+    volume = run('podman', 'volume', 'inspect', '--format', '{{.Mountpoint}}', 'mastergate_' + SERVERS[0]).strip().splitlines()[-1]
+    run('find', volume, '-mindepth', '1', '-delete')
+    for names in (SERVERS[1:], SERVERS[:1], SENTINELS):
+        for name in names:
+            restart(name)
+        time.sleep(3)
+    wait('everybody', is_whole, 150)
+    assert redis_cli('GET', 'hello') == 'world', 'the data is gone'
+    tell('a cold start with an empty %s: the master is %s, the data is there' % (SERVERS[0], master_name()))
+
+
 def scenarios(is_tuned):
     compose('up', '-d', '--no-build')
     wait('curl', lambda: curl('/SET/hello/world', 2) == '{"SET":[true,"OK"]}')
@@ -351,6 +366,7 @@ def scenarios(is_tuned):
     time.sleep(1)
     tell('all six killed at once and started again, the master is %s as before: %s' % (master, users.finish()))
     assert redis_cli('GET', 'hello') == 'world'
+    start_cold()
     log = run('podman', 'logs', container('mastergate'))
     run('podman', 'stop', '-t', '15', container('mastergate'))
     assert state('mastergate')['ExitCode'] == 0, log[-1000:]

@@ -9,7 +9,7 @@ Neither `mastergate doctor` nor `mastergate status` may warn of anything in the 
 `make kubernetes` installs containerd, podman and the other packages of Debian. It needs micromamba for Kubernetes itself,
 Traefik and the manifests' version of Redis (conda-forge). The images are made here, with the program of `make build`, or the one that MASTERGATE names.
 """
-import collections, glob, json, os, re, shutil, subprocess, sys, tempfile, threading, time
+import collections, glob, json, os, pathlib, re, shutil, subprocess, sys, tempfile, threading, time
 
 import containers, exhaustion, findings, image_contents, kubernetes_ingress, kubernetes_upgrade
 from blocking_redis import Redis
@@ -189,12 +189,22 @@ class Writers:
         assert lost <= lostMax and not refused and unknown <= unknownMax and self.closed <= closedMax, dict(self.told)
 
 
+def last_release(cluster, name):
+    return kubernetes_upgrade.check_out(kubernetes_upgrade.LAST_RELEASE, pathlib.Path(cluster.path(name)))
+
+
 def demonstration(cluster):
     space = Space('mastergate-demo', 'demo-only-clients')
-    run('kubectl', 'apply', '-k', os.path.join(ROOT, 'k8s/overlays/demo'))
-    space.roll_out('statefulset/redis', 'statefulset/sentinel', 'deployment/mastergate', 'deployment/hit-counter')
-    wait('all sentinels to be heard', lambda: space.status().count('agrees') == 3)
-    tell('the demonstration is there')
+
+    def apply(root):
+        run('kubectl', 'apply', '-k', os.path.join(root, 'k8s/overlays/demo'))
+        space.roll_out('statefulset/redis', 'statefulset/sentinel', 'deployment/mastergate', 'deployment/hit-counter')
+        wait('all sentinels to be heard', lambda: space.status().count('agrees') == 3)
+
+    apply(last_release(cluster, 'last-demonstration'))
+    writers = Writers(space)
+    apply(ROOT)
+    writers.finish('the demonstration of the last release upgraded', closedMax=8)
     space.check_redis_version()
     space.check_findings()
 
@@ -224,12 +234,32 @@ def demonstration(cluster):
         # Those that the last master had not answered yet. It ends its connections one by one, so a client can meet two.
         writers.finish(what + ' deleted at once', unknownMax=8)
 
+    start_cold(space)
     # Replaced pods must leave nothing behind, such as dead sentinels that still count.
     space.check_findings()
     fill_memory(space)
     lose_a_node(cluster, space)
     fill_volumes(cluster, space)
     run('kubectl', 'delete', 'namespace', space.name)
+
+
+def start_cold(space):
+    """All stop, and redis-0 loses its volume. The sentinels start before any server has a name, and later they start once more."""
+    client = space.client()
+    assert client.command('SET', 'kept', 'yes') == 'OK' and client.command('WAIT', 2, 20000) == 2
+    space.kubectl('scale', 'statefulset/redis', 'statefulset/sentinel', '--replicas=0')
+    space.kubectl('wait', '--for=delete', 'pod', '-l', ALL_SERVERS, '--timeout=120s')
+    space.kubectl('delete', 'pvc', 'data-redis-0')
+    # Until the DNS has forgotten the servers.
+    time.sleep(30)
+    for name in ('statefulset/sentinel', 'statefulset/redis'):
+        space.kubectl('scale', name, '--replicas=3')
+        space.roll_out(name)
+    space.kubectl('rollout', 'restart', 'statefulset/sentinel')
+    space.roll_out('statefulset/sentinel')
+    wait('all sentinels to be heard', lambda: space.status().count('agrees') == 3)
+    assert space.client().command('GET', 'kept') == 'yes', 'the data is gone'
+    tell('a cold start with the sentinels first and a lost volume: the data is there')
 
 
 def fill_memory(space):
@@ -348,10 +378,23 @@ def redis_cluster(cluster):
 
 def chart(cluster):
     place, options = os.path.join(ROOT, 'k8s/helm/mastergate'), ['-n', 'chart', '--set', 'redis.enabled=true,sentinelPort.enabled=true']
-    run('helm', 'install', 'mastergate', place, '--create-namespace', '--wait', '--timeout', '180s', *options)
-    run('helm', '-n', 'chart', 'test', 'mastergate')
+    earlier = str(last_release(cluster, 'last-chart') / 'k8s/helm/mastergate')
+    run('helm', 'install', 'mastergate', earlier, '--create-namespace', '--wait', '--timeout', '180s', *options)
     password = run('kubectl', '-n', 'chart', 'get', 'secret', 'mastergate-passwords', '-o', 'go-template={{index .data "clients" | base64decode}}')
     space = Space('chart', password)
+    writers = Writers(space)
+    run('helm', 'upgrade', 'mastergate', place, '--wait', '--timeout', '280s', *options)
+    space.roll_out('statefulset/mastergate-redis', 'statefulset/mastergate-sentinel')
+    writers.finish('the chart of the last release upgraded', closedMax=8)
+
+    assert space.client().command('SET', 'kept', 'yes') == 'OK'
+    run('helm', '-n', 'chart', 'uninstall', 'mastergate', '--wait')
+    space.kubectl('wait', '--for=delete', 'pod', '--all', '--timeout=120s')
+    run('helm', 'install', 'mastergate', place, '--wait', '--timeout', '180s', *options)
+    assert space.client().command('GET', 'kept') == 'yes'
+    tell('the chart installed over kept volumes: the data and the password are as before')
+    run('helm', '-n', 'chart', 'test', 'mastergate')
+    wait('all sentinels to be heard', lambda: space.status().count('agrees') == 3)
     space.check_redis_version()
     space.check_findings()
     assert Redis(26379, space.address()).command('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster') == ['mastergate.chart', '6379']

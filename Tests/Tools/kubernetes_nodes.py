@@ -242,7 +242,7 @@ class Kubernetes:
         self.control('kube-controller-manager', '--kubeconfig', self.path('controller-manager.conf'), '--service-account-private-key-file', keys + 'sa.key',
                      '--root-ca-file', keys + 'ca.crt', '--use-service-account-credentials=true', '--leader-elect=false', '--node-monitor-grace-period', '20s')
         self.control('kube-scheduler', '--kubeconfig', self.path('scheduler.conf'), '--leader-elect=false')
-        self.write('Corefile', 'cluster.local {\n errors\n kubernetes cluster.local {\n  kubeconfig %s\n  ttl 5\n }\n}\n. {\n template ANY ANY {\n  rcode NXDOMAIN\n }\n}\n'
+        self.write('Corefile', 'cluster.local {\n errors\n cache 30\n kubernetes cluster.local {\n  kubeconfig %s\n  ttl 30\n }\n}\n. {\n template ANY ANY {\n  rcode NXDOMAIN\n }\n}\n'
                    % self.path('admin.conf'))
         self.control('coredns', '-conf', self.path('Corefile'))
 

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 
 ROOT = Path(__file__).resolve().parents[2]
 RELEASE = "25c6b35"
+LAST_RELEASE = "21de62e3"
 HEADING = "#### The production overlay"
 OVERLAY = "k8s/overlays/production"
 NAMESPACE, PASSWORD = "mastergate", "for-the-test-only"
@@ -125,11 +126,16 @@ def prepare_cluster(cluster: Kubernetes) -> None:
     run("kubectl", "wait", "--for=condition=established", "crd", "--all")
 
 
+def check_out(release: str, folder: Path) -> Path:
+    """Puts the folder k8s of that release into `folder`, and returns `folder`."""
+    folder.mkdir(parents=True)
+    run("git", "-C", str(ROOT), "archive", "-o", str(folder / "k8s.tar"), release, "k8s")
+    run("tar", "-xf", str(folder / "k8s.tar"), "-C", str(folder))
+    return folder
+
+
 def _checkouts(folder: Path) -> tuple[Path, Path]:
-    before, after = folder / "before", folder / "after"
-    before.mkdir(parents=True)
-    run("git", "-C", str(ROOT), "archive", "-o", str(folder / "before.tar"), RELEASE, "k8s")
-    run("tar", "-xf", str(folder / "before.tar"), "-C", str(before))
+    before, after = check_out(RELEASE, folder / "before"), folder / "after"
     shutil.copytree(ROOT / "k8s", after / "k8s", ignore=shutil.ignore_patterns("secrets"))
     return before, after
 
