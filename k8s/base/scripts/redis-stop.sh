@@ -21,13 +21,16 @@ sleep 2
 
 offset() { tr -d '\r' | sed -n "s/^$1:\([0-9]*\)$/\1/p"; }
 
+# While writes wait, only the servers that have just answered are asked. For half a minute the DNS may tell the former address of a new pod, and
+# each question to that address takes a second. Mastergate would follow the sentinels before this server has refused the waiting writes.
+name_if_answering() { [ -z "$(ask_redis "$1" PING)" ] || echo "$1"; }
+
 # Prints "yes" if another server could take over now, "no" if there is none that stays, "late" if one lacks data: the sentinels do not
 # wait for it.
 successor_is_ready() {
     written=$(ask_self INFO replication | offset master_repl_offset)
     ready=no
-    for server in $SERVERS; do
-        [ "$server" = "$SELF" ] && continue
+    for server in $answering; do
         priority=$(ask_redis "$server" CONFIG GET replica-priority | tail -n 1)
         [ "${priority:-0}" != 0 ] || continue
         copied=$(ask_redis "$server" INFO replication | offset slave_repl_offset)
@@ -42,8 +45,7 @@ successor_is_ready() {
 
 # The master that there is beside this one, if any.
 other_master() {
-    for server in $SERVERS; do
-        [ "$server" = "$SELF" ] && continue
+    for server in $answering; do
         if [ "$(ask_redis "$server" ROLE | head -n 1)" = master ]; then
             echo "$server"
             return
@@ -79,6 +81,7 @@ while [ "$(date +%s)" -lt "$end" ]; do
         break
     fi
     chosen=
+    answering=$(answers name_if_answering)
     # A former master that the sentinels have not made a replica yet could be taken for the successor.
     if [ -n "$(other_master)" ]; then
         release_writes
