@@ -17,11 +17,11 @@ PASSWORD_PAUSE=${PASSWORD_PAUSE:-5}
 cli() (
     sleep "$1" >/dev/null 2>&1 &
     alarm=$!
-    export REDISCLI_AUTH="$2"
+    secret=$2
     shift 2
     exec 3<&0
     (
-        redis-cli ${TLS_DIR:+--tls --cacert "$TLS_DIR/ca.crt"} "$@" <&3 &
+        REDISCLI_AUTH=$secret redis-cli ${TLS_DIR:+--tls --cacert "$TLS_DIR/ca.crt"} "$@" <&3 &
         trap 'kill -KILL $! 2>/dev/null' TERM
         status=0
         wait $! 2>/dev/null || status=$?

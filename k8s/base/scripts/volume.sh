@@ -6,10 +6,21 @@ OWN_CONFIG=$DATA/redis.conf
 # Without a bound the kernel kills the server, and then each one that takes over. The rest is for copies while it saves, buffers and fragmentation.
 DEFAULT_MAXMEMORY=$((${MEMORY_LIMIT:-0} * 60 / 100))
 
-# setting PATTERN DEFAULT: the value that the shared configuration gives.
-setting() {
-    awk -v name="^\"?$1\"?\$" -v value="$2" 'tolower($1) ~ name { value = $2 } END { gsub(/["\047\r]/, "", value); print value }' "$CONFIG"
+# lines_of FILE DEPTH: the lines of a configuration without quotes, and in place of each include the lines of its files.
+lines_of() {
+    [ -f "$1" ] && [ "$2" -lt 8 ] || return 0
+    awk 'NF { gsub(/["\047\r]/, ""); print tolower($1), $2 }' "$1" | while read -r name value; do
+        if [ "$name" = include ]; then
+            for included in $value; do lines_of "$included" $(($2 + 1)); done
+        else
+            printf '%s %s\n' "$name" "$value"
+        fi
+    done
 }
+SETTINGS=$(lines_of "$CONFIG" 0)
+
+# setting PATTERN DEFAULT: the value that the shared configuration gives.
+setting() { printf '%s\n' "$SETTINGS" | awk -v name="^$1\$" -v value="$2" '$1 ~ name { value = $2 } END { print value }'; }
 
 keeps_append_only_file() { [ "$(setting appendonly no | tr '[:upper:]' '[:lower:]')" = yes ]; }
 
