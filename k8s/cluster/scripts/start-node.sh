@@ -80,9 +80,10 @@ await_cluster() {
         if is_member "$POD_IP"; then return; fi
         if [ -n "$member" ]; then
             report_wait "this volume is new, and the cluster of $member does not know this node" \
-                "To join it as a replica, run: $(entering "$SELF") sh /scripts/join-cluster.sh"
+                "To join it as a replica, for one node at a time, run: $(entering "$SELF") sh /scripts/join-cluster.sh"
         else
-            report_wait "no node is in a cluster" "The Job create-cluster makes one when all nodes answer. If that Job is gone, apply the manifests again."
+            report_wait "this volume is new, and no other node answers that it is in a cluster" "Start the nodes that are down." \
+                "At a first start, the Job create-cluster then makes the cluster. If that Job is gone, apply the manifests again."
         fi
     done
 }
