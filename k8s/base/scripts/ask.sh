@@ -98,6 +98,7 @@ name_if_master() { [ "$(ask_redis "$1" ROLE | head -n 1)" != master ] || echo "$
 masters_among_servers() { answers name_if_master | sort; }
 
 how_to_demote() {
-    echo "Choose the one with the right data. For each other master, which then loses its data, run:" \
+    echo "Compare them with 'sh /scripts/cli.sh INFO keyspace', and choose one. Each other master must follow it, and so loses its data." \
+        "With the other's name in place of OTHER, and the chosen one's full name in place of CHOSEN, run:" \
         "$(entering OTHER) sh /scripts/cli.sh REPLICAOF CHOSEN 6379"
 }

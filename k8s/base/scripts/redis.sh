@@ -21,7 +21,7 @@ CONFIG=${CONFIG:-/config/redis.conf}
 
 # The first process of a container ignores this signal otherwise, and a pod that waits could not be deleted in time.
 trap 'exit 143' TERM
-rm -f "$GO_AHEAD"
+rm -f "$GO_AHEAD"-*
 if volume_is_empty; then rm -f "$HAS_BEEN_IN_SYNC"; fi
 warn_of_small_volume
 

@@ -10,6 +10,9 @@
 
 # Sentinels that have just begun may not know of the last failover yet. What they are told takes two seconds.
 AGREEMENT_SECONDS=10
+ERASING="To make this server the master instead, which erases the data of all other servers"
+# Sentinels that have restarted promote no replica that lost its master long before.
+FORCING="If they promote none, 'mastergate failover --force' promotes the best replica."
 
 # Sets $master to the server to follow, or to nothing if this server is the master.
 choose_master() {
@@ -45,7 +48,8 @@ resumes_as_master() {
 
 resumes_without_sentinels() {
     if [ "$waited" -lt "$START_WAIT" ]; then
-        keeps_waiting "no majority of the sentinels names a master" "The wait ends after $START_WAIT s. To go on without the sentinels now" && return 1
+        keeps_waiting without-sentinels "no majority of the sentinels names a master" \
+            "The wait ends after $START_WAIT s. To go on without the sentinels now" && return 1
         waited=$START_WAIT
     fi
     master=$(masters_among_servers | head -n 1)
@@ -68,11 +72,10 @@ begins_without_sentinels() {
         may_be_master
     else
         keep_stand_in
-        ! keeps_waiting "this volume is empty, and no server is a master" "At a first start, $FIRST_MASTER becomes the master. $ERASING"
+        ! keeps_waiting and-erase-data "this volume is empty, and no server is a master" \
+            "At a first start, $FIRST_MASTER becomes the master. $ERASING"
     fi
 }
-
-ERASING="To make this server the master instead, which erases what only the others hold"
 
 # A server that waits here stays silent: the sentinels replace a silent master within seconds, but one that answers as a replica after half a minute.
 may_be_master() {
@@ -84,10 +87,10 @@ may_be_master() {
         return 0
     else
         doubt=$(first_answer better_master)
-        reason="this server has at most a snapshot, and $doubt"
+        reason="this server may have lost its latest writes (appendonly no), and $doubt"
         outlook="The wait ends when the sentinels promote a replica."
     fi
-    [ -z "$doubt" ] || ! keeps_waiting "$reason" "$outlook $ERASING"
+    [ -z "$doubt" ] || ! keeps_waiting and-erase-data "$reason" "$outlook $FORCING $ERASING"
 }
 
 # doubt_of_emptiness SERVER: prints nothing only for a replica that answers that it is empty. Silence proves nothing.

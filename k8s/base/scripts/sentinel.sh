@@ -46,7 +46,8 @@ knows_master() {
     case $master in
     '')
         report_wait "this volume is empty, and no server is a master" "The servers' logs say why. If the master is lost for good," \
-            "choose the replica with the newest data, and run: $(entering CHOSEN) sh /scripts/cli.sh REPLICAOF NO ONE"
+            "compare the replicas with 'sh /scripts/cli.sh INFO keyspace'. With the best one's name in place of CHOSEN," \
+            "run: $(entering CHOSEN) sh /scripts/cli.sh REPLICAOF NO ONE"
         ;;
     *[![:graph:]]*) report_wait "several servers are masters: $(echo "$master" | tr '\n' ' ')" "$(how_to_demote)" ;;
     *) return 0 ;;

@@ -33,18 +33,23 @@ newer_replica() {
 }
 
 may_succeed_without_sync() {
-    [ -f "$HAS_BEEN_IN_SYNC" ] || return 1
+    [ "$waited" -ge "$CONNECTING_SECONDS" ] || [ "$waited" -ge "$START_WAIT" ] || return 1
+    if [ ! -f "$HAS_BEEN_IN_SYNC" ]; then
+        keeps_waiting and-erase-data "this replica has no data, and its master is away" \
+            "The wait ends when a master runs. To let the sentinels promote this replica, which erases the data of all other servers" && return 1
+        touch "$HAS_BEEN_IN_SYNC" || :
+        waited=$START_WAIT
+    fi
     if [ "$waited" -lt "$START_WAIT" ]; then
-        [ "$waited" -ge "$CONNECTING_SECONDS" ] || return 1
-        keeps_waiting "the master is away, and may have newer data" \
+        keeps_waiting without-master "the master is away, and may have newer data" \
             "The sentinels may promote this replica after $START_WAIT s. To allow that now" && return 1
         waited=$START_WAIT
     fi
     [ -n "$written" ] || return 0
     newer=$(first_answer newer_replica)
     [ -n "$newer" ] || return 0
-    keeps_waiting "the data of $newer was written later" \
-        "The wait ends when the sentinels promote that replica. To let them promote this one, which erases what only the others hold" && return 1
+    keeps_waiting and-erase-data "the data of $newer was written later" \
+        "The wait ends when the sentinels promote that replica. To let them promote this one, which erases the later writes" && return 1
     written=
 }
 

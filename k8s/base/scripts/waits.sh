@@ -1,7 +1,7 @@
 # How a script tells an operator what it waits for; sourced by the scripts beside it. Each loop counts its seconds in $waited.
 # shellcheck shell=sh
 
-# An operator makes this file to end one wait.
+# An operator ends a wait by making a file that begins so. Each kind of wait has a file of its own, so that a late command ends no other wait.
 GO_AHEAD=$DATA/go-ahead
 REMINDER_SECONDS=30
 
@@ -23,12 +23,12 @@ report_wait() {
     say "waiting, because $reported_reason. $*"
 }
 
-# keeps_waiting REASON ADVICE: reports a wait, and the command that ends it. Fails once an operator has run that command.
+# keeps_waiting KIND REASON ADVICE: reports a wait, and the command that ends it. Fails once an operator has run that command.
 keeps_waiting() {
-    if [ -f "$GO_AHEAD" ]; then
-        rm -f "$GO_AHEAD"
-        say "an operator has ended the wait, although $1"
+    if [ -f "$GO_AHEAD-$1" ]; then
+        rm -f "$GO_AHEAD-$1"
+        say "an operator has ended the wait, although $2"
         return 1
     fi
-    report_wait "$1" "$2, run: $(entering "$SELF") touch $GO_AHEAD"
+    report_wait "$2" "$3, run: $(entering "$SELF") touch $GO_AHEAD-$1"
 }
