@@ -23,6 +23,7 @@ IMAGES = {'pause': 'localhost/pause:1', 'redis': 'docker.io/library/redis:' + im
 # The images that only some scenarios need.
 NEEDED_BY = {'hit-counter': {'demonstration', 'redis_cluster', 'components'}, 'traefik': {'ingress'}}
 REDIS_PODS, ALL_SERVERS = 'app.kubernetes.io/name=redis', 'app.kubernetes.io/name in (redis,sentinel)'
+MASTERGATE_PODS = 'app.kubernetes.io/name=mastergate'
 BEGAN = time.monotonic()
 
 
@@ -102,6 +103,13 @@ class Space:
     def client(self, service='mastergate', timeout=60):
         return Redis(6379, self.address(service), self.password, timeout, self.authority)
 
+    def is_served(self):
+        """A Service refuses connections while none of its pods is ready."""
+        try:
+            return self.pods_are_ready(MASTERGATE_PODS) and isinstance(self.client().command('DBSIZE'), int)
+        except OSError:
+            return False
+
     def status(self):
         return self.kubectl('exec', 'deploy/mastergate', '--', 'mastergate', 'status')
 
@@ -171,8 +179,13 @@ class Writers:
                 self.told[str(reply)[:60]] += 1
             time.sleep(0.005)
 
-    def finish(self, what, unknownMax=0, lostMax=0, closedMax=0):
-        """Waits until clients are served again, then checks that everything that was acknowledged is there."""
+    def finish(self, what, unknownMax=0, lostMax=0, closedMax=0, awaitsNames=False):
+        """Waits until clients are served again, then checks that everything that was acknowledged is there.
+
+        With `awaitsNames`, all servers have new addresses. Nobody can find them until the DNS cache has expired, which outlasts the hold.
+        """
+        if awaitsNames:
+            wait('the servers to be found', self.space.is_served, 60)
         time.sleep(3)
         self.isEnding = True
         for thread in self.threads:
@@ -186,6 +199,7 @@ class Writers:
         refused = sum(self.told.values()) - unknown
         tell('%s: %d written, %d lost, %d refused, %d unknown, %d connections closed, longest wait %.1f s'
              % (what, sum(map(len, self.written)), lost, refused, unknown, self.closed, self.longest))
+        refused -= sum(count for text, count in self.told.items() if awaitsNames and text.startswith('NOMASTER'))
         assert lost <= lostMax and not refused and unknown <= unknownMax and self.closed <= closedMax, dict(self.told)
 
 
@@ -232,7 +246,7 @@ def demonstration(cluster):
         time.sleep(12)
         space.roll_out('statefulset/redis', 'statefulset/sentinel')
         # Those that the last master had not answered yet. It ends its connections one by one, so a client can meet two.
-        writers.finish(what + ' deleted at once', unknownMax=8)
+        writers.finish(what + ' deleted at once', unknownMax=8, awaitsNames=True)
 
     start_cold(space)
     # Replaced pods must leave nothing behind, such as dead sentinels that still count.
@@ -258,6 +272,7 @@ def start_cold(space):
     space.kubectl('rollout', 'restart', 'statefulset/sentinel')
     space.roll_out('statefulset/sentinel')
     wait('all sentinels to be heard', lambda: space.status().count('agrees') == 3)
+    wait('clients to be served', space.is_served)
     assert space.client().command('GET', 'kept') == 'yes', 'the data is gone'
     tell('a cold start with the sentinels first and a lost volume: the data is there')
 
@@ -370,7 +385,7 @@ def redis_cluster(cluster):
     space.kubectl('delete', 'pod', '--wait=false', '-l', 'app.kubernetes.io/name=redis-cluster')
     time.sleep(15)
     space.roll_out('statefulset/redis-cluster')
-    writers.finish('a Redis Cluster whose six pods got new addresses at once', unknownMax=12)
+    writers.finish('a Redis Cluster whose six pods got new addresses at once', unknownMax=12, awaitsNames=True)
     assert 'redis-cluster:' not in space.status(), 'a name of all nodes is none of them: ' + space.status()
     space.check_findings()
     run('kubectl', 'delete', 'namespace', space.name)
@@ -391,6 +406,7 @@ def chart(cluster):
     run('helm', '-n', 'chart', 'uninstall', 'mastergate', '--wait')
     space.kubectl('wait', '--for=delete', 'pod', '--all', '--timeout=120s')
     run('helm', 'install', 'mastergate', place, '--wait', '--timeout', '180s', *options)
+    wait('clients to be served', space.is_served)
     assert space.client().command('GET', 'kept') == 'yes'
     tell('the chart installed over kept volumes: the data and the password are as before')
     run('helm', '-n', 'chart', 'test', 'mastergate')
