@@ -60,8 +60,31 @@ release_writes() { ask_self CLIENT UNPAUSE >/dev/null || true; }
 
 is_failing_over() { ask_sentinel "$1" SENTINEL MASTER "$MASTER_NAME" | grep -A 1 '^flags$' | grep -q failover_in_progress; }
 
-# Long before Kubernetes loses its patience (terminationGracePeriodSeconds).
-end=$(($(date +%s) + 30))
+# Prints a replica of this server that the first answering sentinel does not reach, as while the DNS tells a new pod's former address.
+unreached_replica() {
+    linked=$(ask_self INFO replication | sed -n 's/^slave[0-9]*:ip=\([^,]*\),.*/\1/p' | tr '\n' ' ')
+    for sentinel in $SENTINELS; do
+        listed=$(ask_sentinel "$sentinel" SENTINEL REPLICAS "$MASTER_NAME") || continue
+        printf '%s\n' "$listed" | awk -v linked=" $linked" '
+            field == "ip" { name = $0 }
+            field == "flags" && /s_down|disconnected/ && index(linked, " " name " ") { print name; exit }
+            { field = $0 }'
+        return
+    done
+}
+
+# Both long before Kubernetes loses its patience (terminationGracePeriodSeconds).
+waiting_end=$(($(date +%s) + 30))
+end=$((waiting_end + 10))
+
+# The sentinels could not tell such a replica of its new master. It would fall behind, and could still be promoted in the next failover.
+waited=0
+while unreached=$(unreached_replica) && [ -n "$unreached" ] && [ "$(date +%s)" -lt "$waiting_end" ]; do
+    report_wait "the sentinels do not reach $unreached yet" "Writes go on, and the master is handed over after 30 s at the latest."
+    sleep 1
+    waited=$((waited + 1))
+done
+
 chosen=
 while [ "$(date +%s)" -lt "$end" ]; do
     if [ -n "$chosen" ]; then
