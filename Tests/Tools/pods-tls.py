@@ -74,6 +74,11 @@ def scenarios(cluster):
     everybody = cluster.servers + cluster.sentinels + [cluster.mastergate]
     for pod in everybody:
         pod.start()
+        # Its Secret comes later than the pod.
+        if pod is cluster.servers[1]:
+            os.remove(pod.secret('tls.key'))
+    time.sleep(3)
+    learn(cluster.servers[1])
     master = cluster.await_settled('the first start')
     pods.check_probes(cluster)
     assert all(pod.ask('CONFIG', 'GET', 'port') == ['port', '0'] for pod in cluster.servers)

@@ -118,7 +118,11 @@ better_master() {
 stand_in=
 stand_in_passwords=
 keep_stand_in() {
-    [ "$stand_in_passwords" != "$REDIS_PASSWORDS" ] || return 0
+    if [ "$stand_in_passwords" = "$REDIS_PASSWORDS" ]; then
+        [ "$(ask_redis 127.0.0.1 PING)" != PONG ] || return 0
+        # The Secret with the certificate may come later than the pod.
+        [ $((waited % REMINDER_SECONDS)) != 1 ] || say "Redis does not start.${TLS_DIR:+ Check tls.crt, tls.key and ca.crt in $TLS_DIR.}"
+    fi
     stop_stand_in
     stand_in_passwords=$REDIS_PASSWORDS
     printf '%s\n' "$(listening 6379)" "${TLS_DIR:+tls-auth-clients no}" "$(accepting "$REDIS_PASSWORDS")" \
