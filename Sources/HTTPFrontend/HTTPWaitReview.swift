@@ -33,7 +33,8 @@ struct HTTPWaitReview {
         var peer = ClientWait.Peer(socket, hasEnded: isInputOver, silentMilliseconds: silence, router: context.routers[client.owner])
         peer.isIdleTimeOver = idleLimit > 0 && silence > idleLimit
         if peer.input != .open, client.dispatcher.ending == .unseen {
-            let ending = ClientWait.ending(of: peer, graceMilliseconds: client.pool.graceMilliseconds, wait)
+            let ending = ClientWait.ending(
+                of: peer, graceMilliseconds: client.pool.graceMilliseconds, endAge: socket.millisecondsSinceLastPacket, wait)
             client.dispatcher.inputEnded(as: ending, of: client.owner, at: client.pool)
         }
         switch ClientWait.verdict(on: peer, wait) {

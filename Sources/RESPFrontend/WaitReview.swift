@@ -56,7 +56,8 @@ struct WaitReview {
         peer.isIdleTimeOver = idleLimit > 0 && peer.silentMilliseconds > idleLimit
         peer.isLoginTimeOver = !client.session.isAuthenticated && client.loggedOutMilliseconds > context.settings.client.loginTimeoutMilliseconds
         if peer.input != .open, client.dispatcher.ending == .unseen {
-            let ending = ClientWait.ending(of: peer, graceMilliseconds: client.pool.graceMilliseconds, wait)
+            let ending = ClientWait.ending(
+                of: peer, graceMilliseconds: client.pool.graceMilliseconds, endAge: socket.millisecondsSinceLastPacket, wait)
             client.dispatcher.inputEnded(as: ending, of: client.owner, at: client.pool)
         }
         switch ClientWait.verdict(on: peer, wait) {

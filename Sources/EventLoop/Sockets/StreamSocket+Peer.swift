@@ -10,6 +10,14 @@ extension StreamSocket {
     /// Whether the peer has left unnoticed while reading is paused.
     public var hasPeerLeftUnread: Bool { !isReadingWanted && hasPeerLeft }
 
+    /// How long ago the kernel has got the peer's last packet; 0 if that is unknown.
+    public var millisecondsSinceLastPacket: Int {
+        var information = tcp_info()
+        var size = socklen_t(MemoryLayout<tcp_info>.size)
+        guard fd >= 0, getsockopt(fd, Int32(IPPROTO_TCP), TCP_INFO, &information, &size) == 0 else { return 0 }
+        return Int(information.tcpi_last_ack_recv)
+    }
+
     /// Returns whether the peer has taken bytes since the last call. The kernel holds megabytes, so on a slow line the output buffer alone
     /// can stay as it is for minutes.
     public func takeProgress() -> Bool {

@@ -89,12 +89,16 @@ public enum ClientWait: CaseIterable, Sendable {
 
     /// A client that reads slowly, or that is blocked, has its own reasons to wait.
     ///
-    /// - Parameter wait: evaluated only if it matters, which is rare.
-    public static func ending(of peer: Peer, graceMilliseconds: Int, _ wait: @autoclosure () -> ClientWait) -> Ending {
+    /// - Parameters:
+    ///   - endAge: how many milliseconds ago the end has arrived, or 0 if that is unknown. A busy proxy notices the end late.
+    ///   - wait: like `endAge`, evaluated only if it matters, which is rare.
+    public static func ending(of peer: Peer, graceMilliseconds: Int, endAge: @autoclosure () -> Int, _ wait: @autoclosure () -> ClientWait) -> Ending
+    {
         guard peer.input != .open else { return .unseen }
+        guard peer.silentMilliseconds > graceMilliseconds, !peer.hasUnsentOutput else { return .awaitsReplies }
         // An unread end may have arrived right after the last review.
-        let waitedMilliseconds: Int = peer.silentMilliseconds - (peer.input == .endsUnread ? reviewMilliseconds : 0)
-        guard waitedMilliseconds > graceMilliseconds, !peer.hasUnsentOutput else { return .awaitsReplies }
+        let unnoticedMilliseconds: Int = max(endAge(), peer.input == .endsUnread ? reviewMilliseconds : 0)
+        guard peer.silentMilliseconds - unnoticedMilliseconds > graceMilliseconds else { return .awaitsReplies }
         return [.inFlight, .redirected].contains(wait()) ? .gaveUp : .awaitsReplies
     }
 

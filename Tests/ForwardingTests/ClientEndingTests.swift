@@ -1,0 +1,12 @@
+import Forwarding
+import Testing
+
+@Suite("What the end of a client's input means") struct ClientEndingTests {
+    @Test("a client has given up only if it had waited when its end arrived", arguments: [(0, true), (600, true), (700, false), (2000, false)])
+    func lateNotice(endAge: Int, hasGivenUp: Bool) {
+        var peer = ClientWait.Peer()
+        peer.input = .ended
+        peer.silentMilliseconds = 900
+        #expect(ClientWait.ending(of: peer, graceMilliseconds: 200, endAge: endAge, .inFlight) == (hasGivenUp ? .gaveUp : .awaitsReplies))
+    }
+}
