@@ -53,6 +53,9 @@ final class WriteJudge {
     private var expected: [String: Expectation] = [:]
     /// How often the proxy has sent each word.
     private var sendCounts: [Substring: Int] = [:]
+    /// For each of those words, how many others were sent before it was sent last.
+    private var lastPlaces: [Substring: Int] = [:]
+    private var sentWordCount = 0
     private var writingLinks: [Link] = []
 
     init(_ timeline: Timeline) { self.timeline = timeline }
@@ -67,7 +70,11 @@ final class WriteJudge {
         let endsWait = bytes.suffix(7).elementsEqual("ERROR\r\n".utf8)
         guard endsWait || wire.queuedValues != nil || bytes.contains(where: { $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: "M") }) else { return }
         let words = String(decoding: bytes, as: UTF8.self).utf8.split { $0 == 13 || $0 == 10 }.map { Substring($0) }
-        for word in words { sendCounts[word, default: 0] += 1 }
+        for word in words {
+            sendCounts[word, default: 0] += 1
+            lastPlaces[word] = sentWordCount
+            sentWordCount += 1
+        }
         for value in committedValues(in: words, on: wire) {
             timeline.note("the proxy sends \(value) to \(wire.remote)")
             writeIsCommitted(value)
@@ -179,6 +186,10 @@ final class WriteJudge {
                 if let seen = reply.text, writesBehind.contains(where: { client.commands[$0].values == [seen] }) {
                     violations.append("\(command.words) has seen the write \(seen), which was sent after it")
                 }
+                let unknownWrites = writesBehind.filter { $0 < client.replies.count && client.replies[$0].errorCode == "UNKNOWN" }
+                if reply.isResult, let write = unknownWrites.map({ client.commands[$0] }).first(where: { wasLastSent(command, after: $0) }) {
+                    violations.append("\(command.words) was sent again after the write \(write.values), which may have run")
+                }
                 let mayBeOutdated = writesBehind.contains { $0 >= client.replies.count || client.replies[$0].errorCode == "UNKNOWN" }
                 if exceptions.grant(.readBeforeWrite, if: mayBeOutdated && reply.errorCode == "UNKNOWN") {
                     continue
@@ -192,6 +203,12 @@ final class WriteJudge {
             if client.habits.isOrdered, order != order.sorted() { violations.append("the writes of client\(client.number) ran in another order") }
         }
         return violations
+    }
+
+    /// Few such reads meet a write that has really run, so the order of sending is judged too.
+    private func wasLastSent(_ read: ModelClient.Command, after write: ModelClient.Command) -> Bool {
+        guard let readPlace = lastPlaces[read.words[3][...]], let writePlace = lastPlaces[write.values[0][...]] else { return false }
+        return readPlace > writePlace
     }
 
     private func fault(of reply: ReplyValue, to command: ModelClient.Command) -> String? {
