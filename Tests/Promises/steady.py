@@ -129,6 +129,8 @@ class SteadyClient:
 
     def __init__(self, gate, way, key):
         self.client = WAYS[way](gate)
+        # The master stays away until all cells of the stage are ready, and the test has a limit of its own.
+        self.client.patience = ROUNDS_MAX * PAUSE_SECONDS
         self.key = key
         # The rounds that are due, and the two replies of each one that is answered.
         self.rounds = 0
@@ -163,5 +165,5 @@ class SteadyClient:
         with contextlib.suppress(OSError):
             self.client.socket.shutdown(socket.SHUT_RDWR)
         for thread in self.threads:
-            thread.join(self.client.patience)
+            thread.join(RESPClient.patience)
         self.client.close()
