@@ -187,7 +187,8 @@ def expect_few_round_trips(sides, batch):
             run(number)
         side.settle()
         costs.append(side.measure(lambda run=run: run(3))[1].round_trips)
-    expect(costs[1] <= costs[0] + 3, f"{costs[1]} round trips, directly {costs[0]}")
+    # On a slow machine, a lingering link has been closed and must be opened again. A wait for each command would cost 20.
+    expect(costs[1] <= costs[0] + 8, f"{costs[1]} round trips, directly {costs[0]}")
 
 
 @promise(FAR, [RESP3], where=lambda layout: not layout.has_shards and not layout.has_mirror, without=["standalone"])
