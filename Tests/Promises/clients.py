@@ -98,7 +98,7 @@ class RESPClient(Client):
         self.send_all([command])
 
     def send_all(self, commands):
-        self.socket.settimeout(PATIENCE)
+        self.socket.settimeout(max(PATIENCE, self.patience))
         try:
             self.socket.sendall(encoded(commands))
         except ConnectionError:
