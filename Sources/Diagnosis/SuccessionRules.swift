@@ -62,7 +62,9 @@ struct SuccessionRules {
                 .replicaDown, .notice, at: address, "the replica \(address) was left behind in a failover: it still follows \(stray), not \(master)",
                 fix: [
                     "The sentinels attach it after their failover-timeout.",
-                    .run("REPLICAOF \(endpoint.host) \(endpoint.port)", after: "To attach it now, go to \(address) and run"),
+                    .run(
+                        "REPLICAOF \(endpoint.host) \(endpoint.port)",
+                        after: "To attach it now, which drops any write that only it has, go to \(address) and run"),
                 ])
         } else if !replica.follows {
             explainAbsence(of: replica)
