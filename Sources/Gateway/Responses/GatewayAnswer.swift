@@ -39,6 +39,9 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     /// Returns the message for a WebSocket client; for Webdis it is the reason phrase of the status.
     func webSocketText(_ rules: GatewayRules) -> StaticString { rules.isWebdis && !isOurs ? HTTPStatus.reason(webSocketStatus(rules)) : message }
 
+    /// The beginning of a raw error. It has no status, so its code must tell that a write may have run.
+    func webSocketCode(_ rules: GatewayRules) -> StaticString { status == Self.outcomeUnknown.status && !rules.isWebdis ? "-UNKNOWN " : "-ERR " }
+
     func webSocketStatus(_ rules: GatewayRules) -> Int { rules.isWebdis && status == 501 ? 403 : rules.isWebdis ? webdisStatus : status }
 
     /// Returns whether the connection closes after this response. Webdis closes it after every 400, because it sends that status

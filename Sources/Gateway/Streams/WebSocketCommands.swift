@@ -118,7 +118,7 @@ public enum WebSocketAnswer {
     public static func append(_ answer: GatewayAnswer, isRaw: Bool, _ rules: GatewayRules, to output: inout [UInt8]) {
         let start = output.count
         if isRaw {
-            output.append("-ERR " as StaticString)
+            output.append(answer.webSocketCode(rules))
             output.append(answer.webSocketText(rules))
             output.append("\r\n" as StaticString)
         } else {
