@@ -13,7 +13,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from clients import RESP2, NoReply, is_error
 from gate import Gate
-from matrix import expect, expect_equal, promise
+from matrix import expect, expect_equal, needs_version, promise
 from processes import HOST, Workspace, eventually, wait_until
 from stages import CALM
 from topologies import Cluster, Layout, OneServer
@@ -292,6 +292,28 @@ def test_orders_reach_the_clients_of_all_former_processes(cell):
         expect_equal([count(old), count(new)], [0, 3], "the counts")
         os.kill(site.successors[-1], signal.SIGTERM)
         expect(eventually(lambda: site.gate.process.child.poll() == 0), "the first process outlives the service")
+
+
+@alone()
+def test_confirmed_write_of_a_former_process_outlives_a_crash(cell):
+    needs_version(7, 0, feature="PEXPIRETIME")
+    with Site(cell) as site:
+        layout = Layout(site.workspace, 2)
+        home = layout.home
+        home.settle()
+        site.serve(layout.settings(), {"writes.confirm": "replicas"})
+        client = site.connect()
+        client.must("INCR", KEY)
+        site.order("/upgrade")
+        client.must("INCR", KEY)
+        home.stop_replication()
+        client.send("INCR", KEY)
+        wait_until(lambda: count(layout) == 3, "the write has run at the master")
+        home.master.kill()
+        home.allow_replication()
+        home.replace_master()
+        home.await_master()
+        expect_equal([client.receive(), count(layout)], [3, 3], "the reply, and the count at the next master")
 
 
 @alone()

@@ -44,7 +44,6 @@ final class Worker {
     /// How often this loop has doubted each master: after a stall, or after a reply that no master gives.
     private var doubtCounts: [Int] = []
     private var drained: (@Sendable () -> Void)?
-    private var isDraining = false
     private var webEnd: LoopTimer?
     /// How long responses tell web clients that they are the last, before the remaining clients are disconnected.
     private static let webFarewellMilliseconds = 1000
@@ -234,7 +233,7 @@ final class Worker {
             }
         context.clients.fill(owner, connection)
         noteClient(1, of: connection.pool)
-        if isDraining, front == .resp || webEnd == nil { connection.drain() }
+        if context.isDraining, front == .resp || webEnd == nil { connection.drain() }
     }
 
     /// That loop never gives up its links.
@@ -262,7 +261,8 @@ final class Worker {
     /// request sees an error. Web clients can be warned, so they are warned first.
     func drain(_ done: @escaping @Sendable () -> Void) {
         drained = done
-        (context.isEnding, isDraining) = (true, true)
+        context.isEnding = true
+        context.isDraining = true
         acceptor = nil
         for client in clients where client.front == .resp { client.drain() }
         webEnd = LoopTimer(loop, milliseconds: min(Self.webFarewellMilliseconds, max(1, context.settings.drainTimeoutMilliseconds / 2))) {

@@ -64,6 +64,8 @@ public final class LoopContext {
     private(set) lazy var logins = ClientLogins(self)
     /// Whether clients should leave, because another process accepts new ones, or the process is ending.
     public var isEnding = false
+    /// Whether the process is ending. Nothing waits for a next master then.
+    public var isDraining = false
     public var demand = LoopDemand.expected
 
     package let commands = LearnedCommands()

@@ -176,7 +176,7 @@ final class ConfirmedLink: TurnEndWorker {
     func settle(socketBytes: Int, _ done: @escaping () -> Void) {
         ending = (socketBytes, journal.heldSince ?? now, done)
         noteWaiting()
-        guard let marker = journal.decisiveMarker, !isOverdue(now: now), !pool.context.isEnding else { return settled(time: nil) }
+        guard let marker = journal.decisiveMarker, !isOverdue(now: now), !pool.context.isDraining else { return settled(time: nil) }
         confirmation.settle(self, marker, linkID: link?.serverID, generation: generation)
     }
 
