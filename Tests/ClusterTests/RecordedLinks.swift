@@ -65,6 +65,7 @@ extension ClusterLinks {
     func splitsTransactions(inPool pool: Int) -> Bool { false }
     var abortsNestedTransactions: Bool { false }
     var writesShortScores: Bool? { nil }
+    var takesSeveralPatterns: Bool { true }
     func useOwnLinks() {}
     func setupWasRefused(by node: ClusterMap.Node) {}
     func prepareRerun(of request: [UInt8], at node: ClusterMap.Node?) -> Bool { true }

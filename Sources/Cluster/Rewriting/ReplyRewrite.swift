@@ -28,6 +28,8 @@ enum ReplyRewrite {
     /// SCRIPT LOAD, and a call of the script: an error names its digest.
     case loaded(WrappedScript)
     case scriptError(WrappedScript)
+    /// CONFIG GET.
+    case databases(DatabaseCount)
     /// This error, whatever the reply.
     case refusal(String)
 
@@ -39,6 +41,7 @@ enum ReplyRewrite {
         case .scriptError where !ReplyMerge.isError(reply): return reply
         case .loaded(let script), .scriptError(let script): return script.withClientDigest(reply)
         case _ where ReplyMerge.isError(reply): return reply
+        case .databases(let count): return count.applied(to: reply)
         case .names(let names): return RoutedKeys.forClients(reply, names)
         case .list(let listing): return CommandWriter.encode(listing.names(of: Self.value(reply)?.elements))
         case .page(let listing):

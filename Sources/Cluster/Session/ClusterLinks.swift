@@ -69,6 +69,8 @@ public protocol ClusterLinks: AnyObject {
     var abortsNestedTransactions: Bool { get }
     /// Whether the servers write a score with as few digits as tell it, as they do since Redis 7.2; nil if that is not known.
     var writesShortScores: Bool? { get }
+    /// Whether CONFIG GET takes several patterns, as it does since Redis 7.
+    var takesSeveralPatterns: Bool { get }
     /// `node` was not there when the others were given a script.
     func missedScript(_ node: ClusterMap.Node)
     /// A node has refused a command for a slot that the map gives it.

@@ -353,6 +353,9 @@ public final class ClusterSession {
 
     /// - Parameter frame: that of a request whose first argument is its only key; otherwise nil.
     func rewritten(_ request: Span<UInt8>, pool: Int, onlyKeyOf frame: RequestFrame? = nil) -> ServerRequest? {
+        if frame == nil, let count = DatabaseCount.rewritten(request, pool: pool, map, takesSeveralPatterns: links.takesSeveralPatterns) {
+            return count
+        }
         if let standalone = standaloneRewriting(in: pool) { return standalone.rewritten(request, onlyKeyOf: frame) }
         if let frame { return ServerRequest(request, onlyKeyOf: frame, map.routes) }
         return ServerRequest(request, pool: pool, map.routes, commands, protocolVersion: protocolVersion)

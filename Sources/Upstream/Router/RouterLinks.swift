@@ -406,6 +406,10 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func splitsTransactions(inPool pool: Int) -> Bool { server(pool)?.settings.redis.splitsTransactions == true || router.client == nil }
     var abortsNestedTransactions: Bool { router.group.servers.contains(where: \.greetings.abortsNestedTransactions) }
     var writesShortScores: Bool? { router.group.servers.lazy.compactMap(\.greetings.version).first.map { !$0.lexicographicallyPrecedes([7, 2]) } }
+    var takesSeveralPatterns: Bool {
+        let versions: [[Int]] = router.group.servers.filter(\.settings.isClusterNode).compactMap(\.greetings.version)
+        return !versions.isEmpty && !versions.contains { $0.lexicographicallyPrecedes([7]) }
+    }
     func missedScript(_ node: ClusterMap.Node) { server(node)?.scripts.serverMayBeEmpty() }
     func mapIsDoubted(by node: ClusterMap.Node) { router.group.mapIsDoubted(by: node) }
     func checkMap(ofPool pool: Int, _ done: @escaping () -> Void) {
