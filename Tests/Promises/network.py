@@ -40,7 +40,9 @@ def can_drop_packets():
 class Network:
     """One relay for each server. They run in a thread of their own."""
 
-    def __init__(self, servers, source=None):
+    def __init__(self, servers, source=None, tls=None):
+        # The ssl.SSLContext with which the relays answer; None for plain TCP. The servers always get plain TCP.
+        self.tls = tls
         # The address from which the servers are reached; None for the usual one.
         self.source = source and (source, 0)
         self.latency_seconds = 0
@@ -67,7 +69,7 @@ class Network:
         return asyncio.run_coroutine_threadsafe(coroutine, self.loop).result(PATIENCE)
 
     def listen(self, server):
-        return self.run(self.loop.create_server(lambda: Connection(self, server), HOST, 0, backlog=1024))
+        return self.run(self.loop.create_server(lambda: Connection(self, server), HOST, 0, backlog=1024, ssl=self.tls))
 
     def port_of(self, server):
         return self.listeners[server].sockets[0].getsockname()[1]
@@ -190,7 +192,9 @@ class Network:
         for listener in self.listeners.values():
             listener.close()
         for connection in self.connections:
-            connection.client.abort()
+            # A TLS transport that has closed has nothing left to abort.
+            with contextlib.suppress(AttributeError):
+                connection.client.abort()
         await asyncio.gather(*(asyncio.all_tasks() - {asyncio.current_task()}), return_exceptions=True)
         for connection in self.connections:
             if connection.upstream:

@@ -112,6 +112,8 @@ THERE_AND_BACK = Stage("there_and_back")
 MOVING = Stage("moving")
 # Its cells pause the replica and empty the servers.
 LAGGING = Stage("lagging")
+# Its cells count the blocked clients of the servers.
+RELOADED = Stage("reloaded")
 DURABLE = Stage("durable", options={"append_only": True})
 LOCKED = Stage("locked", options={"password": servers.PASSWORD})
 # Under other names, they are commands that only the server knows.
@@ -129,6 +131,6 @@ GAP = Stage("conditions", conditions.lose_packets)
 STALLED = Stage("conditions", conditions.stall)
 
 # The slowest come first, so that the workers finish together.
-STAGES = [RESCUE, FOLLOWERS, DISTURBED, EVERY_DAY, FAR, SLOW, VERY_SLOW, SLOW_TO_CONNECT, GAP, STALLED]
+STAGES = [RESCUE, FOLLOWERS, DISTURBED, EVERY_DAY, RELOADED, FAR, SLOW, VERY_SLOW, SLOW_TO_CONNECT, GAP, STALLED]
 STAGES += [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, THERE_AND_BACK, EMPTY_RESTART, MOVED_RESTART, STRICT_MASTER, DURABLE]
 STAGES += [LAGGING, JUDGED, MARKERS, CALM, LOST_LINKS, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]

@@ -3,10 +3,10 @@
 import contextlib
 import json
 import re
-import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 
+from certificates import certificate
 from clinic import Clinic, alone
 from matrix import expect, expect_equal, needs_version
 from network import Network
@@ -22,15 +22,6 @@ LEGS = {
     "upstream": ("redis", "upstream"),
     "cluster": ("redis", "cluster"),
 }
-
-
-def certificate(folder, name):
-    """It is its own authority."""
-    files = folder / f"{name}.crt", folder / f"{name}.key"
-    subject = ["-subj", f"/CN={name}", "-addext", f"subjectAltName=IP:{HOST}"]
-    request = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "90", *subject]
-    subprocess.run([*request, "-out", files[0], "-keyout", files[1]], check=True, capture_output=True)
-    return tuple(map(str, files))
 
 
 class Site:

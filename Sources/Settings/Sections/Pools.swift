@@ -52,7 +52,7 @@ extension Settings {
             (own.credentials, own.redisCredentials, others.credentials, others.redisCredentials) = (nil, nil, nil, nil)
             return source == other.source && isDescribed == other.isDescribed && own == others && redis.tls == other.redis.tls
                 && redis.probeIntervalMilliseconds == other.redis.probeIntervalMilliseconds
-                && redis.probeTimeoutMilliseconds == other.redis.probeTimeoutMilliseconds && redis.reading == other.redis.reading
+                && redis.probeTimeoutMilliseconds == other.redis.probeTimeoutMilliseconds
         }
     }
 

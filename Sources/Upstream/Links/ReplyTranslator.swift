@@ -10,6 +10,8 @@ final class ReplyTranslator {
     private var continuedMark: ScanCursor.Mark?
     /// Whether the server for a first page is chosen when the request comes, so that its cursor means nothing under a later mark.
     var choosesServerAtOnce = false
+    /// Another mark of the same server. A router knows a server by its address, and a link by its id, and a reload can change between them.
+    var alias: ScanCursor.Mark?
     /// The first bytes of the reply, until there are enough.
     private var head: [UInt8] = []
     /// Whether the rest of the reply passes as it is.
@@ -24,7 +26,9 @@ final class ReplyTranslator {
         guard translation == .cursor else { return request }
         guard let mark = mark() else { return nil }
         if choosesServerAtOnce { continuedMark = mark }
-        switch ScanCursor.verdict(on: request.span, mark: mark) {
+        var verdict = ScanCursor.verdict(on: request.span, mark: mark)
+        if case .stale = verdict, let alias { verdict = ScanCursor.verdict(on: request.span, mark: alias) }
+        switch verdict {
         case .asItIs: return request
         case .rewritten(let rewritten):
             continuedMark = mark

@@ -308,6 +308,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     public func submitTranslated(_ request: [UInt8], by translation: ReplyTranslation, written: [UInt8], for owner: RequestLedger.Owner) -> Bool {
         let mark = translation == .cursor ? link?.takeServerMark() : nil
         let translator = ReplyTranslator(translation, pool) { mark }
+        if mark != nil { translator.alias = ScanCursor.mark(of: pool.lastAddress.utf8) }
         guard let sent = translator.request(request) else { return false }
         begunTranslations.expect(translator, savedBytes: max(0, written.count - sent.count), after: session.ledger.count)
         submit(sent, written: written, for: owner)

@@ -255,8 +255,7 @@ public final class Router: MasterWaiter {
     /// Returns false if the request must wait: until the masters have described its command, or have the client's subscriptions again.
     private func run(_ bytes: Span<UInt8>, _ classified: Request, _ manner: Manner, _ tally: CommandTally) -> Bool {
         guard manner.isSilent || connection?.delays(bytes, classified) != true else { return false }
-        // A cursor counts the masters.
-        if classified.kind == .scan, !group.map.isKnown, !pool.isOverdue(since: busySince) { return false }
+        if classified.kind == .scan, delaysScan(bytes, classified) { return false }
         if group.map.hasStandaloneRoutes, directory.delays(bytes, classified) { return false }
         var request = classified
         let verdict = lookup.verdict(on: &request, bytes, for: self)
@@ -281,6 +280,10 @@ public final class Router: MasterWaiter {
             if isPlain { send(bytes, request, &options) } else { runUnusual(bytes, request, manner.translation, &options) }
         }
         return true
+    }
+
+    @inline(never) private func delaysScan(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
+        !pool.isOverdue(since: busySince) && ScanMarks(group, bytes, request).areAwaited(by: bytes, links.state, slot: Int(links.owner.slot))
     }
 
     @inline(never) private func runUnusual(_ bytes: Span<UInt8>, _ request: Request, _ translation: ReplyTranslation?, _ options: inout SubmitOptions)
@@ -316,10 +319,10 @@ public final class Router: MasterWaiter {
         // A server does not keep the script of an EVAL whose number of keys is wrong.
         if kind == .eval, CommandKeys.all(of: bytes) != nil { group.scripts.evaluates([UInt8](bytes.extracting(request.frame.second))) }
         guard let translation, !session.isInTransaction else { return send(bytes, request, &options) }
-        let isOfKey = kind == .scan && !ASCII.equalsIgnoringCase(bytes.extracting(request.frame.name), "SCAN")
-        let key = isOfKey ? [UInt8](bytes.extracting(request.frame.second)) : group.map.routes?.soleStandaloneServer?.sampleKey
-        let translator = ReplyTranslator(translation, pool) { [group] in ScanCursor.mark(of: group.scanned(key).utf8) }
-        translator.choosesServerAtOnce = key == nil && group.map.hasClusters
+        let marks = ScanMarks(group, bytes, request)
+        let translator = ReplyTranslator(translation, pool) { marks.present }
+        translator.choosesServerAtOnce = marks.key == nil && group.map.hasClusters
+        if translation == .cursor { translator.alias = marks.withoutRouter(for: bytes, links.state, slot: Int(links.owner.slot)) }
         guard let sent = translator.request([UInt8](bytes)), let other = Request(in: sent.span, context.kinds) else {
             return session.answer(ScanCursor.staleReply)
         }

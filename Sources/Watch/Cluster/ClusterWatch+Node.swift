@@ -11,6 +11,8 @@ extension ClusterWatch {
         /// The endpoint's name leads to several nodes. It helps to find them, and stands for none of them.
         var isShared = false
         var id: String?
+        /// Whether it has answered, failed or been late.
+        var isTried = false
         /// For its map, and for its role.
         var interest: ServerInterest?
         var pulse: ServerInterest?

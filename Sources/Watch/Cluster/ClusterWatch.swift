@@ -45,11 +45,17 @@ final class ClusterWatch: PoolWatch, MasterFinder {
     private(set) var topology: Topology
     /// The id of the master through which channels go. It stays as long as it answers, because clients have to follow.
     private var channelMaster: String?
+    /// Whether the loops still use the map of the watch that a reload has ended. A part of the map in its place would end scans and move channels.
+    private var isCatchingUp: Bool
     private var loggedOwners = ""
     private var mapChecks = MapChecks<Endpoint>()
     private(set) lazy var leaders = ShardLeaders(self)
 
-    init(_ context: WatchContext, _ seeds: [Endpoint], name: String) {
+    /// - Parameter former: the watch whose links stay open; nil for none.
+    init(_ context: WatchContext, _ seeds: [Endpoint], name: String, succeeding former: ClusterWatch? = nil) {
+        isCatchingUp = former != nil
+        channelMaster = former?.channelMaster
+        ownAddress = former?.ownAddress
         self.context = context
         self.seeds = seeds
         failovers = FailoverRecorder(context, masterName: name)
@@ -139,6 +145,7 @@ final class ClusterWatch: PoolWatch, MasterFinder {
 
     func askOwners() { for id in claims.ownerIDs where node(id)?.state.isAnswering == true { node(id)?.interest?.ask() } }
 
+    func readPolicyChanged() { if topology.master != nil { publishMap() } }
     func confirmAfterSleep() { askOwners() }
     func masterDoubted(_ reason: String) { polling.takeTurn() }
 
@@ -192,7 +199,13 @@ final class ClusterWatch: PoolWatch, MasterFinder {
         let isLoading = node.health == .loading
         if exchange(&node.isLoading, with: isLoading) != isLoading, node.id.map(isOwner) == true { publishMap() }
         let isNewStandby = followStandby(node)
-        if chooseChannelMaster() || isNewStandby, topology.master != nil { publishMap() }
+        node.isTried = true
+        if isCatchingUp, !claims.owners.isEmpty, claims.isComplete || nodes.values.allSatisfy(\.isTried) {
+            isCatchingUp = false
+            _ = chooseChannelMaster()
+            publishMap()
+        }
+        if !isCatchingUp, chooseChannelMaster() || isNewStandby, topology.master != nil { publishMap() }
         mapChecks.heard(node.endpoint, isLost: !node.isAnswering || !node.state.isAnswering || node.id == nil)
         if mapChecks.awaits(node.endpoint) { node.interest?.ask() }
     }
@@ -458,6 +471,7 @@ final class ClusterWatch: PoolWatch, MasterFinder {
     }
 
     private func publishMap() {
+        guard !isCatchingUp else { return }
         var links: [String: Int] = [:]
         for (id, _) in claims.owners { links[id] = node(id)?.links?.pool }
         let slotOwners = claims.ranges.flatMap { Array(repeating: $0.owner.flatMap { links[$0] }, count: $0.slots.count) }

@@ -33,6 +33,8 @@ package protocol MasterFinder: AnyObject {
     func linkFailed(at links: WatchContext)
     /// Asks the masters of a cluster for their slots now. `done` is called once, after any change has been published.
     func checkMap(_ done: @escaping () -> Void)
+    /// Called after a reload has changed which servers answer reads.
+    func readPolicyChanged()
 }
 
 extension MasterFinder {
@@ -46,4 +48,5 @@ extension MasterFinder {
     package var leadPanel: SentinelPanel? { nil }
     package func surveyLead(_ done: @escaping () -> Void) { done() }
     package func checkMap(_ done: @escaping () -> Void) { done() }
+    package func readPolicyChanged() {}
 }

@@ -68,6 +68,7 @@ package final class WatchedPool {
     /// Begins to follow the replicas, if they may answer reads.
     fileprivate func followReplicas() {
         replicas?.stop()
+        defer { context.observers.closeUnused() }
         replicas = settings.source.hasReplicas && settings.redis.reading.policy != .master ? ReplicaWatch(context, finder) : nil
         replicas?.start()
     }
@@ -167,7 +168,11 @@ package final class WatchedPools {
     /// - Parameter announce: tells the loops of the pools, and gets those that begin without a route. By then the links to former servers
     ///   are cut, so these never see a new password, and no new watch has started.
     package func apply(_ settings: Settings, _ tls: TLSContexts, announce: ([WatchedPool]) -> Void) {
-        let undisturbed = endOutdatedWatches(Self.byIdentity(settings))
+        let wanted = Self.byIdentity(settings)
+        let undisturbed = endOutdatedWatches(wanted)
+        let readElsewhere = current.filter {
+            undisturbed.contains($0.name) && wanted[Identity($0.settings)]?.redis.reading != $0.settings.redis.reading
+        }
         indices = [:]
         for pool in settings.pools { indices[pool.name] = place(of: pool) }
         var sentinels: [SentinelWatcher] = []
@@ -182,7 +187,8 @@ package final class WatchedPools {
         announce(starting.filter { !$0.context.routes.hasPlace })
         for pool in starting { pool.watch.start() }
         for watcher in sentinels { watcher.start() }
-        for pool in starting { pool.followReplicas() }
+        for pool in starting + readElsewhere { pool.followReplicas() }
+        for pool in readElsewhere { pool.finder?.readPolicyChanged() }
     }
 
     /// Ends the watches and the routes that do not fit the `wanted` pools. Returns the names of the pools whose watches go on.
@@ -264,7 +270,9 @@ package final class WatchedPools {
         switch pool.source {
         case .routes(let routes, let faults): return RoutedPools(context, routes, faults, name: pool.name, pools: indices)
         case .fixed(let servers): return FixedUpstream(context, servers, name: pool.name)
-        case .cluster(let seeds): return ClusterWatch(context, seeds, name: pool.name)
+        case .cluster(let seeds):
+            let former = all.dropFirst(context.pool).first?.watch as? ClusterWatch
+            return ClusterWatch(context, seeds, name: pool.name, succeeding: context.routes.hasPlace ? former : nil)
         case .sentinels:
             // The masters of `sentinel.master_names` have the same settings, so their watches always begin and end together.
             let shared = pool.isDescribed ? nil : watchers.first { $0.masters.contains { !all[$0.context.pool].settings.isDescribed } }
