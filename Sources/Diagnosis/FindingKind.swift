@@ -21,6 +21,7 @@ package enum FindingKind: String, CaseIterable, Sendable {
     case reloadRefused = "reload-refused"
     case clientsUnnamed = "clients-unnamed"
     case proxyUntrusted = "proxy-untrusted"
+    case crossSlot = "cross-slot"
 
     case noQuorum = "no-quorum"
     case sentinelsDisarmed = "sentinels-disarmed"

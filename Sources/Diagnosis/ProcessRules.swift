@@ -11,6 +11,8 @@ package struct ProcessEvidence {
     package var reloadProblems: [String] = []
     /// The address of a web server that has lately made each mistake.
     package var proxyMistakes: [ProxyMistake: String] = [:]
+    /// The pools whose clients have got CROSSSLOT since the routes or the Redis port last changed.
+    package var poolsWithCrossSlot: [String] = []
 
     package init() {}
 }
@@ -30,10 +32,24 @@ struct ProcessRules {
             list.add(.documentRefused, .warning, refusal, fix: ["Let Mastergate's service account get, list and watch that resource."])
         }
         checkReload()
+        checkCrossSlot()
         for mistake in ProxyMistake.allCases {
             guard let proxy = process.proxyMistakes[mistake] else { continue }
             list.add(mistake == .namesNoClient ? .clientsUnnamed : .proxyUntrusted, .warning, mistake.problem(of: proxy), fix: mistake.fix)
         }
+    }
+
+    /// Libraries often swallow this error, so nobody else tells the operator.
+    private func checkCrossSlot() {
+        guard !process.poolsWithCrossSlot.isEmpty else { return }
+        list.add(
+            .crossSlot, .notice,
+            "clients of \(CountText.list(process.poolsWithCrossSlot)) have got CROSSSLOT, because one command or transaction had keys of several slots; "
+                + "some libraries hide that error, and then lose locks or sessions",
+            fix: [
+                "If the library has a cluster mode, use that mode, and set `listen.presents: cluster`.",
+                "Otherwise give the application a route with `hash_tag` and `standalone: true`. A new tag hides the keys that were stored without it.",
+            ])
     }
 
     private func checkReload() {

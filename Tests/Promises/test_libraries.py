@@ -1,9 +1,11 @@
-"""What client libraries send on each new connection."""
+"""What client libraries send on each new connection, and the errors that they hide."""
 
-from clients import RESP, RESP2, is_error
+from clients import HTTP, RESP, RESP2, is_error
 from matrix import expect, expect_equal, needs_version, promise
+from processes import eventually
 from servers import WRITER
 from stages import CALM
+from topologies import Cluster
 
 HELLO, NAME, VERSION = ["HELLO", 3], ["CLIENT", "SETINFO", "LIB-NAME", "library"], ["CLIENT", "SETINFO", "LIB-VER", "1.0"]
 MAINTENANCE = ["CLIENT", "MAINT_NOTIFICATIONS", "ON", "moving-endpoint-type", "internal-ip"]
@@ -61,3 +63,28 @@ def test_greetings_cost_no_connections(cell):
         for _ in range(20):
             visit(library)
         expect(cell.relays.opened - before < 10, f"20 clients of {library} have cost {cell.relays.opened - before} connections")
+
+
+@promise(CALM, pattern=["databases", "DATA*", "*"])
+def test_number_of_databases_is_what_select_accepts(cell, pattern):
+    """StackExchange.Redis believes that number, and does not read the reply to its SELECT."""
+
+    def settings(reply):
+        pairs = reply.items() if isinstance(reply, dict) else zip(reply[::2], reply[1::2], strict=True)
+        return {name.lower(): value for name, value in pairs}
+
+    gate = cell.gate({"http.acl": ["+config"]} if cell.protocol == HTTP else {})
+    told = settings(cell.connect(gate).must("CONFIG", "GET", pattern))
+    expect_equal(set(told), set(settings(cell.home.master.direct.must("CONFIG", "GET", pattern))), "the names of the settings")
+    count, client = int(told["databases"]), cell.connect(gate, RESP2)
+    expect(client.call("SELECT", count - 1) == "OK" and is_error(client.call("SELECT", count)), f"CONFIG GET reports {count} databases")
+
+
+@promise(CALM, [RESP2, HTTP], where=lambda layout: layout is Cluster)
+def test_operator_is_told_of_crossslot(cell):
+    gate = cell.own_gate()
+    client = cell.connect(gate)
+    client.must("MSET", cell.key(), 1, cell.key(shard=cell.layout.other), 2)
+    assert "cross-slot" not in gate.admin("GET", "/?format=json")
+    assert is_error(client.call("RENAME", cell.key(), cell.key(shard=cell.layout.other)), "CROSSSLOT")
+    expect(eventually(lambda: "listen.presents" in gate.admin("GET", "/?format=json")), "the status has no advice")

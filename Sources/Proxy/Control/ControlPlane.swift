@@ -340,6 +340,8 @@ struct ControlDoor: ControlEvents {
 
     func checkMap(of pool: Int, _ done: @escaping @Sendable () -> Void) { mailbox.post { $0.pools.all[pool].finder?.checkMap(done) ?? done() } }
 
+    func clientGotCrossSlot(at pool: Int) { mailbox.post { $0.health.poolsWithCrossSlot.insert(pool) } }
+
     func saw(_ mistake: ProxyMistake, of proxy: String) {
         mailbox.post { $0.health.proxyMistakes.saw(mistake, of: proxy, now: $0.loop.nowMilliseconds, $0.log) }
     }

@@ -116,6 +116,11 @@ final class Reload {
         if former.settings.http != candidate.loaded.settings.http || former.settings.client != candidate.loaded.settings.client {
             control.health.proxyMistakes = ProxyMistakes()
         }
+        if former.settings.pools.map(\.routes) != candidate.loaded.settings.pools.map(\.routes)
+            || former.settings.listen != candidate.loaded.settings.listen
+        {
+            control.health.poolsWithCrossSlot = []
+        }
         control.noteDocumentProblems(since: former.documentProblems)
         configuration.applyLogLevel()
         releasePools()

@@ -23,4 +23,5 @@ protocol ControlEvents: Sendable {
     /// The master refuses the proxy's password on a link for clients, with this error text; nil once it accepts it again.
     func linksRefused(byMasterOf pool: Int, _ words: String?)
     func saw(_ mistake: ProxyMistake, of proxy: String)
+    func clientGotCrossSlot(at pool: Int)
 }

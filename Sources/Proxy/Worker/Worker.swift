@@ -484,5 +484,6 @@ extension Worker: LoopEvents {
     }
 
     func saw(_ mistake: ProxyMistake, of proxy: String) { control.saw(mistake, of: proxy) }
+    func clientGotCrossSlot(at pool: UpstreamPool) { control.clientGotCrossSlot(at: pool.index) }
     func linksRefused(_ pool: UpstreamPool, _ words: String?) { control.linksRefused(byMasterOf: pool.index, words) }
 }

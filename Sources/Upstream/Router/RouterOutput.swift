@@ -228,6 +228,7 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
     @inline(never) private func beginsError(_ reply: UnsafeRawBufferPointer) {
         guard let client else { return }
         pool.context.traffic.sawError(reply.bindMemory(to: UInt8.self).span, for: client)
+        if reply.starts(with: "-CROSSSLOT ".utf8) { pool.group.clientGotCrossSlot() }
         isInsertedError = InsertedError.matches(
             reply, isOfScript: awaited.first?.kind.callsScript == true, confirmsWrites: pool.group.servers.contains(where: \.settings.confirmsWrites))
     }

@@ -37,6 +37,8 @@ public final class ServerGroup: MasterWaiter {
     private(set) lazy var scripts = GroupScripts(self)
     /// Who waits for the check of the map that is under way, and who came too late for that one.
     private var mapChecks: (running: [() -> Void], next: [() -> Void]) = ([], [])
+    /// The second in which the control loop was last told of a CROSSSLOT.
+    private var crossSlotSecond = -1
 
     init(_ pool: UpstreamPool, _ context: LoopContext) {
         self.pool = pool
@@ -253,12 +255,10 @@ public final class ServerGroup: MasterWaiter {
 
     func sweepMirrors(now: Int) { for links in mirrors.values { for link in links.values { link.sweep(now: now) } } }
 
-    /// Returns a text that stays the same as long as the cursors of a scan keep their meaning.
-    ///
-    /// - Parameter key: the key whose elements are scanned; nil for a scan of all keys.
-    func scanned(_ key: [UInt8]?) -> String {
-        if let home = key.flatMap({ map.master(of: $0.span) }) { return map.state(of: home)?.identity ?? context.pools[home].masterAddresses[0] }
-        return map.pools.map { $0.cluster?.layout ?? context.pools[$0.index].masterAddresses[0] }.joined(separator: " ")
+    func clientGotCrossSlot() {
+        let second = context.loop.nowMilliseconds / 1000
+        guard map.hasClusters, exchange(&crossSlotSecond, with: second) != second else { return }
+        context.events?.clientGotCrossSlot(at: pool)
     }
 
     /// Takes over what the nodes of its cluster report, also for the routes that lead there.
