@@ -16,9 +16,11 @@ struct ClientScript {
     private(set) var requests: [Request] = []
     /// Whether another client writes to the watched keys. Then nothing is asked about all keys.
     let hasRival: Bool
+    private let tags: [String]
 
     /// - Parameter length: number of requests, about.
-    init(length: Int, _ random: inout SeededGenerator) {
+    init(length: Int, tags: [String], _ random: inout SeededGenerator) {
+        self.tags = tags
         hasRival = random.chance(30)
         while requests.count < length { addSome(&random) }
     }
@@ -26,17 +28,19 @@ struct ClientScript {
     private mutating func add(_ words: String...) { requests.append(Request(words: words)) }
 
     private mutating func addSome(_ random: inout SeededGenerator) {
-        let tag = random.choice(ModelKeys.tags)
+        let tag = random.choice(tags)
         let number = requests.count
         switch random.number(1...100) {
         case ...40: addSingle(tag, &random)
         case ...50: requests.append(Request(words: ["MGET"] + some(&random)))
         case ...58: requests.append(Request(words: ["MSET"] + some(&random).flatMap { [$0, "\(number)"] }))
-        case ...64: requests.append(Request(words: ["DEL"] + some(&random).flatMap { [$0, "\($0)#\(number)"] }))
+        case ...64:
+            let name = Self.spelled("DEL", as: requests.count { $0.words[0].uppercased() == "DEL" })
+            requests.append(Request(words: [name] + some(&random).flatMap { [$0, "\($0)#\(number)"] }))
         case ...74:
             add("MULTI")
             let isSplit = random.chance(50)
-            for _ in 0..<random.number(0...3) { addSingle(isSplit ? random.choice(ModelKeys.tags) : tag, &random) }
+            for _ in 0..<random.number(0...3) { addSingle(isSplit ? random.choice(tags) : tag, &random) }
             if isSplit, random.chance(30) { requests.append(Request(words: ["MGET"] + some(&random))) }
             add(random.chance(90) ? "EXEC" : "DISCARD")
         case ...80: add("PING")
@@ -49,8 +53,13 @@ struct ClientScript {
         case ...86: add("DBSIZE")
         case ...92: add("KEYS", "*")
         case ...97: add("SCAN", "0")
-        default: add(String(decoding: "FLUSHALL".utf8.enumerated().map { $1 | (number >> (7 - $0) & 1 == 0 ? 0 : 0x20) }, as: UTF8.self))
+        default: add(Self.spelled("FLUSHALL", as: number))
         }
+    }
+
+    /// Puts the low bits of `number` into the case of the letters, which each piece of a command keeps.
+    private static func spelled(_ name: String, as number: Int) -> String {
+        String(decoding: name.utf8.enumerated().map { $1 | (number >> (name.count - 1 - $0) & 1 == 0 ? 0 : 0x20) }, as: UTF8.self)
     }
 
     private mutating func addSingle(_ tag: String, _ random: inout SeededGenerator) {
@@ -67,7 +76,7 @@ struct ClientScript {
 
     /// Returns a few keys, some in the same slot.
     private func some(_ random: inout SeededGenerator) -> [String] {
-        (0..<random.number(1...4)).map { _ in random.choice(ModelKeys.tags) + random.choice(["s", "t"]) }
+        (0..<random.number(1...4)).map { _ in random.choice(tags) + random.choice(["s", "t"]) }
     }
 
     // MARK: The judge
@@ -136,7 +145,7 @@ struct ClientScript {
             return
         }
         let step = words[0] == "MSET" ? 2 : 1
-        guard words[0] == "MSET" || words[0] == "DEL" else {
+        guard words[0] == "MSET" || words[0].uppercased() == "DEL" else {
             if cluster.marks.contains(where: { $0.request == number }) { _ = server.run(words) }
             return
         }

@@ -6,7 +6,7 @@ import Testing
 @testable import Cluster
 
 /// Thousands of seeded clusters that are never quite in order, each with one client. Whatever happens, the client must see a single
-/// server: one reply for each request, as ``ClientScript`` expects it, and nothing that runs twice or out of order.
+/// server: one reply for each request, as ``ClientScript`` expects it, nothing that runs twice or out of order, and no MSET of one slot in parts.
 ///
 /// `SCHEDULES=100000` runs more of them.
 @Suite("A client in simulated clusters") struct ClusterSimulationTests {
@@ -39,7 +39,7 @@ import Testing
         let counts = counts(stride(from: part, to: Self.fixedSeeds, by: Int(Self.parts)))
         for what in [
             "MOVED", "ASK", "TRYAGAIN", "CLUSTERDOWN", "READONLY", "links lost", "partial replies", "planned failovers", "masters killed",
-            "migrations", "UNKNOWN", "null EXEC", "trials that may share",
+            "migrations", "UNKNOWN", "null EXEC", "trials that may share", "waits for a moving slot",
         ] { #expect(counts[what, default: 0] > 10, "\(what): \(counts)") }
         #expect(counts["replies together", default: 0] > 3, "\(counts)")
     }
@@ -58,15 +58,20 @@ struct SimulatedRun {
     let world: ClusterWorld
     private var script: ClientScript
     private var submitted = 0
-    /// Whether slots move. If the first of several keys has moved and the others have not, only the commands that need them all are
-    /// refused, so that later ones of their slot overtake them. The client then waits for their replies.
     private let hasMigrations: Bool
+    /// Whether the map shows each move before a node acts on it. Otherwise a command can overtake a refused one, as Limits.md says, and so
+    /// the client waits for the reply to each command with several keys.
+    private let noticesMoves: Bool
+    /// Few, where moves are noticed, so that most commands meet a move.
+    private let tags: [String]
     private var isPausing = false
 
     init(seed: UInt64) {
         world = ClusterWorld(seed: seed)
-        hasMigrations = world.random.chance(50)
-        script = ClientScript(length: world.random.number(10...60), &world.random)
+        noticesMoves = seed / 4 % 3 == 1
+        tags = noticesMoves ? Array(ModelKeys.tags.prefix(2)) : ModelKeys.tags
+        hasMigrations = world.random.chance(50) || noticesMoves
+        script = ClientScript(length: world.random.number(10...60), tags: tags, &world.random)
     }
 
     mutating func play() {
@@ -95,7 +100,8 @@ struct SimulatedRun {
         let words = script.requests[submitted - 1].words
         world.cluster.expect(words)
         world.submit(script.requests[submitted - 1].bytes)
-        if hasMigrations, words[0] == "EXEC" || ModelCluster.keys(of: words).count > 1 { isPausing = true }
+        if world.session.awaitsMovingSlot { world.count("waits for a moving slot") }
+        if hasMigrations, !noticesMoves, words[0] == "EXEC" || ModelCluster.keys(of: words).count > 1 { isPausing = true }
     }
 
     private func disturb() {
@@ -122,8 +128,13 @@ struct SimulatedRun {
         default:
             guard hasMigrations else { return }
             if cluster.migration != nil { return migrate() }
-            cluster.startMigration(ModelKeys.slot(world.random.choice(ModelKeys.tags)), to: world.random.number(0...(cluster.shardCount - 1)))
+            if noticesMoves {
+                world.drain()
+                guard world.session.nodes.allSatisfy({ world.session.awaitedCount(of: $0) == 0 }) else { return }
+            }
+            cluster.startMigration(ModelKeys.slot(world.random.choice(tags)), to: world.random.number(0...(cluster.shardCount - 1)))
             if cluster.migration != nil { world.count("migrations") }
+            if noticesMoves { world.updateMap() }
         }
     }
 

@@ -62,6 +62,8 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     var served: ([String], _ reply: String, ModelLink) -> Void = { _, _, _ in }
     var lost: (ModelLink) -> Void = { _ in }
     var mapChanged: (ShardMap) -> Void = { _ in }
+    /// Gets the messages of the nodes; nil if none is expected.
+    var pushed: (([UInt8]) -> Void)?
 
     init(seed: UInt64) {
         self.seed = seed
@@ -118,6 +120,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
         guard cluster.isAlive[node] else { return false }
         lastNumber += 1
         let link = ModelLink(node: node, number: lastNumber, isOwn: usesOwnLinks)
+        link.session.reportsPushes = true
         link.isReady = random.chance(70)
         links.append(link)
         return link.isReady
@@ -231,6 +234,9 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
             case .refused(_, let request, let error, let next):
                 session.refused(request, by: error.span, from: link.node, now: now)
                 session.flush()
+                start = next
+            case .push(let message, let next) where pushed != nil:
+                pushed?(message)
                 start = next
             case .lacksReplicas, .push, .denied, .disownedRead, .failed, .surplus:
                 return violations.append("node \(link.node) sent what nobody expects")

@@ -65,8 +65,10 @@ final class ModelCluster {
     private(set) var marks: Set<Mark> = []
     /// How often each request may still write each of its keys: once for each time that it names it.
     private var writesLeft: [Mark: Int] = [:]
-    /// The last DEL. If it is sent key by key, not every piece has its number.
-    private var lastDeletion = -1
+    /// The number of keys of each MSET that has all of them in one slot.
+    private var wholeCounts: [Int: Int] = [:]
+    /// The last DEL of each spelling. If one is sent key by key, not every piece has its number.
+    private var deletions: [String: Int] = [:]
     /// The keys that each FLUSHALL removed.
     private(set) var flushed: [Int: [String]] = [:]
     private var flushedShards: Set<[Int]> = []
@@ -148,12 +150,14 @@ final class ModelCluster {
 
     /// Notes that the client has sent a request.
     func expect(_ words: [String]) {
-        if words[0] == "DEL" { lastDeletion = Self.request(of: words) }
-        for key in Self.keys(of: words) { writesLeft[Mark(key: key, request: Self.request(of: words)), default: 0] += 1 }
+        if words[0].uppercased() == "DEL" { deletions[words[0]] = Self.request(of: words) }
+        let keys = Self.keys(of: words)
+        if words[0] == "MSET", Set(keys.map(ModelKeys.slot)).count == 1 { wholeCounts[Self.request(of: words)] = keys.count }
+        for key in keys { writesLeft[Mark(key: key, request: Self.request(of: words)), default: 0] += 1 }
     }
 
     private func wrote(_ words: [String], _ shard: Int) {
-        let request = words[0] == "DEL" && Self.request(of: words) < 0 ? lastDeletion : Self.request(of: words)
+        let request = Self.request(of: words) < 0 ? deletions[words[0]] ?? -1 : Self.request(of: words)
         let keys = Self.keys(of: words)
         guard !keys.isEmpty else {
             if !flushedShards.insert([request, shard]).inserted { violations.append("FLUSHALL \(request) ran twice") }
@@ -164,6 +168,7 @@ final class ModelCluster {
         for key in keys { changed(key, shard) }
         // The other client's writes have no number.
         guard request >= 0 else { return }
+        if keys.count < wholeCounts[request, default: 0] { violations.append("request \(request) ran in parts: \(words)") }
         for key in keys {
             let mark = Mark(key: key, request: request)
             marks.insert(mark)

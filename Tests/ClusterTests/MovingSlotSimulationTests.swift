@@ -42,6 +42,64 @@ import Testing
         #expect(!faults { track($0, followsMoves: false) }.faults.isEmpty)
     }
 
+    @Test("a cache that pipelines its reads holds no stale value once all is quiet") func pipelinedCache() {
+        let (found, counts) = faults { cache($0, repeatsInvalidations: true) }
+        #expect(found.prefix(3) == [])
+        #expect(counts["cached", default: 0] > 1000 && counts["ASK", default: 0] > 10, "\(counts)")
+        #expect(!faults { cache($0, repeatsInvalidations: false) }.faults.isEmpty)
+    }
+
+    /// The cache stores each value and obeys each message in the order in which they come, as that of rueidis does.
+    private func cache(_ cluster: RestlessCluster, repeatsInvalidations: Bool) -> String? {
+        let world = cluster.world
+        let keys = ModelKeys.tags.map { $0 + "s" }
+        var readers: [String: ModelLink] = [:]
+        var cache: [String: String] = [:]
+        for key in keys { cluster.store(of: key).values[key] = [key + "first"] }
+        world.keepsOwnLinks = true
+        world.served = { words, reply, link in
+            if words[0] != "ASKING", !reply.hasPrefix("-") { for key in words[1...] { readers[key] = link } }
+        }
+        world.cluster.changed = { key, _ in
+            readers.removeValue(forKey: key)?.replies += TrackingRequest.message(CommandWriter.encode(key), protocolVersion: 3)
+        }
+        world.pushed = { if repeatsInvalidations { world.session.push(invalidation: $0.span) } else { world.session.push($0.span) } }
+        world.lost = { _ in world.pushed?(TrackingRequest.message(TrackingRequest.allKeys, protocolVersion: 3)) }
+        cluster.meanwhile = { [unowned cluster] in
+            let key = world.random.choice(keys)
+            if world.random.chance(20) { _ = cluster.store(of: key).run(["SET", key, "\(key)at\(world.now)"]) }
+        }
+        defer {
+            (world.served, world.lost, world.pushed, world.cluster.changed) = ({ _, _, _ in }, { _ in }, nil, { _, _ in })
+            cluster.meanwhile = {}
+        }
+        for _ in 0..<6 {
+            let start = world.answers.count
+            for _ in 0..<4 { world.submit(CommandWriter.encode("GET", world.random.choice(keys))) }
+            guard cluster.call(CommandWriter.encode("MGET", world.random.choice(keys), world.random.choice(keys))) != nil else { return nil }
+            world.drain()
+            let answers = Array(world.answers[start...])
+            var reader = ReplyReader()
+            while reader.offset < answers.count {
+                let isMessage = answers[reader.offset] == UInt8(ascii: ">")
+                guard let answer = ReplyValue(answers.span, reader: &reader) else { return "an answer is malformed" }
+                if isMessage {
+                    for key in answer.elements?[1].elements?.compactMap(\.text) ?? keys { cache[key] = nil }
+                } else {
+                    // Each value begins with its key.
+                    for value in (answer.elements ?? [answer]).compactMap(\.text) {
+                        for key in keys where value.hasPrefix(key) { cache[key] = value }
+                    }
+                }
+            }
+            for (key, value) in cache {
+                guard cluster.store(of: key).values[key] == [value] else { return "\(key) is cached as \(value)" }
+                world.count("cached")
+            }
+        }
+        return nil
+    }
+
     /// Marks the cursors as `ReplyTranslator` does.
     private func scan(_ cluster: RestlessCluster, checksCursors: Bool, checksMap: Bool = true) -> String? {
         cluster.world.checksMap = checksMap

@@ -46,12 +46,64 @@ def test_keys_of_a_moving_slot_are_answered_one_by_one(cell):
     try:
         expect_equal(client.call("MGET", stays, cell.key(), gone, absent), ["1", None, "2", None], "MGET")
         expect_equal(client.call("SINTER", left, right), ["both"], "SINTER")
-        expect_equal(client.call("MSET", stays, 3, absent, 4, gone, 5), "OK", "MSET")
+        expect_equal(client.call("MSET", stays, 3, absent, 4, gone, 5, cell.key(), 6), "OK", "MSET of several slots")
         expect_equal(client.call("MGET", absent, gone, stays), ["4", "5", "3"], "MGET after MSET")
-        expect_equal(client.call("MSET", stays, 3, gone, "x" * (9 << 20)), "OK", "a large MSET")
+        expect_equal(client.call("MSET", stays, 3, cell.key(), 6, gone, "x" * (9 << 20)), "OK", "a large MSET")
         expect_equal(client.call("DEL", stays, gone, absent, gone), 3, "DEL")
     finally:
         move.finish(slot.masters)
+
+
+def await_notice_of(begin, scanner):
+    """Returns the move that has begun. A cursor stands for the slots and their moves."""
+    cursor = scanner.must("SCAN", 0, "COUNT", 10_000)[0]
+    move = begin()
+    wait_until(lambda: scanner.must("SCAN", 0, "COUNT", 10_000)[0] != cursor, "Mastergate has noticed the move")
+    return move
+
+
+@on_a_cluster(way=["cluster", "standalone"])
+def test_pipeline_for_a_moving_slot_keeps_its_order_and_its_mset_whole(cell, way):
+    slot = Slot(cell, cell.home)
+    routes = [{"prefix": "job:", "pool": "main", "hash_tag": slot.tag.strip("{}"), "standalone": True}, {"pool": "main"}]
+    if way == "standalone":
+        needs_version(7, 0, feature="a standalone route")
+    gate = cell.own_gate({"cluster": [], "pools": {"main": cell.layout.settings()}, "routes": routes} if way == "standalone" else {})
+    prefix, stored = (slot.tag, slot.tag) if way == "cluster" else ("job:", slot.tag + "job:")
+    client, other = cell.connect(gate), cell.connect(gate)
+    client.must("MSET", prefix + "a", "old", prefix + "b", "old", prefix + "c", "old")
+    move = await_notice_of(lambda: slot.begin(cell.layout.other.master), cell.connect(gate))
+    move.carry(stored + "b")
+    refusals = slot.master.info("errorstats").get("errorstat_TRYAGAIN")
+    try:
+        client.send_all([["MSET", prefix + "a", "first", prefix + "b", "first"], ["SET", prefix + "a", "second"]])
+        other.send_all([["EVAL", "return redis.call('SET', KEYS[1], 'first')", 1, prefix + "c"], ["SET", prefix + "c", "second"]])
+        # Redis 6.2 answers ASK where later versions answer TRYAGAIN.
+        eventually(lambda: slot.master.info("errorstats").get("errorstat_TRYAGAIN") != refusals, patience=1)
+        expect_equal(slot.master.direct.must("GET", stored + "a"), "old", "the key that has not moved")
+    finally:
+        move.finish(slot.masters)
+    expect_equal([each.receive() for each in (client, client, other, other)], ["OK"] * 4, "the replies")
+    expect_equal(client.call("MGET", prefix + "a", prefix + "b", prefix + "c"), ["second", "first", "second"], "the values")
+
+
+@on_a_cluster([RESP3], way=["own", "redirected"])
+def test_invalidation_follows_the_value_that_it_has_overtaken(cell, way):
+    client, key, late = cell.connect(), Slot(cell, cell.home).tag, Slot(cell, cell.layout.other)
+    listener = client if way == "own" else cell.connect()
+    client.must("CLIENT", "TRACKING", "ON", *(["REDIRECT", listener.must("CLIENT", "ID")] if way == "redirected" else []))
+    cell.home.master.direct.must("SET", key, "old")
+    reads = cell.home.master.calls().get("get", 0)
+    late.master.direct.must("CLIENT", "PAUSE", 600_000, "WRITE")
+    try:
+        client.send_all([["SET", late.tag, 1], ["GET", key]])
+        wait_until(lambda: cell.home.master.calls().get("get", 0) > reads, "the value is read")
+        cell.last_gate.catch_up()
+        cell.home.master.direct.must("SET", key, "new")
+        expect_equal(listener.message(), ["invalidate", [key]], "the message while the other master is late")
+    finally:
+        late.master.direct.must("CLIENT", "UNPAUSE")
+    expect_equal([client.message(), client.message(), listener.message()], ["OK", "old", ["invalidate", [key]]], "what follows")
 
 
 def await_read_at(replica, client, key):
@@ -65,13 +117,10 @@ def test_moving_slot_is_read_at_its_master(cell, policy):
     client, slot = cell.connect(cell.own_gate({"redis.read_policy": policy})), Slot(cell, cell.home)
     cell.home.master.direct.must("MSET", slot.tag + "gone", "value", slot.tag + "stays", "value")
     await_read_at(cell.home.replicas[0], client, slot.tag + "gone")
-    cursor = client.must("SCAN", 0, "COUNT", 10_000)[0]
-    move = slot.begin(cell.layout.other.master)
+    move = await_notice_of(lambda: slot.begin(cell.layout.other.master), client)
     move.carry(slot.tag + "gone")
     cell.home.settle()
     try:
-        # A cursor stands for the slots and their moves.
-        wait_until(lambda: client.must("SCAN", 0, "COUNT", 10_000)[0] != cursor, "Mastergate has noticed the move")
         expect_equal(client.call("GET", slot.tag + "gone"), "value", "GET")
         expect_equal(client.pipeline(["GET", slot.tag + "gone"], ["MGET", slot.tag + "gone", cell.key()]), ["value", ["value", None]], "the replies")
         expect_equal(client.call("MGET", slot.tag + "gone", slot.tag + "absent"), ["value", None], "MGET of a moved and an absent key")

@@ -25,7 +25,7 @@ extension ClusterSession {
 
     /// Passes on all replies in one piece whose turn it is. Returns their number.
     private func passOnRun(_ bytes: UnsafeRawBufferPointer, from start: Int, _ ends: [Int], _ index: Int, _ lane: ReplyLane) -> Int {
-        guard pushes.isEmpty, refusedSlots.isEmpty else { return 0 }
+        guard pushes.isEmpty, invalidations.isEmpty, refusedSlots.isEmpty else { return 0 }
         var count = 0
         while index + count < ends.count, count < lane.awaited.count, lane.awaited[count].place == head {
             let replyStart = count == 0 ? start : ends[index + count - 1]
@@ -57,6 +57,7 @@ extension ClusterSession {
         let count = answer.append(run: bytes, from: start, ends: ends[index...], lane.awaited.all)
         guard count > 0 else { return 0 }
         lane.awaited.dropFirst(count)
+        invalidations.replyArrived(at: place)
         answer.node = lane.node
         ended(record)
         return count
@@ -66,6 +67,7 @@ extension ClusterSession {
     private func received(_ bytes: UnsafeRawBufferPointer, isEnd: Bool, _ lane: ReplyLane) {
         guard var next = lane.awaited.first else { return }
         recordPlainCopies(upTo: next.place)
+        invalidations.replyArrived(at: next.place)
         if isEnd, !refusedSlots.isEmpty { refusedSlots.remove(Int(next.slot)) }
         // The mirrors need a reply that comes early or in pieces.
         if let record = pending[next.place], !record.copies.isEmpty, record.outline == nil { record.gather() }
@@ -188,6 +190,7 @@ extension ClusterSession {
             pushes.withUnsafeBytes { answers.push($0) }
             pushes = []
         }
+        if !invalidations.isEmpty { invalidations.passOn(before: head, to: answers) }
         while !pending.isEmpty {
             if let record = pending[head], let answer = record.answer {
                 guard record.isDue(now: now) else { return }
@@ -201,6 +204,7 @@ extension ClusterSession {
                 lane.arrived.dropFirst()
             }
             pending.removeFirst()
+            if !invalidations.isEmpty { invalidations.passOn(before: head, to: answers) }
         }
     }
 
@@ -270,6 +274,7 @@ extension ClusterSession {
         if record.refusedScript == nil, let script = RefusedScript(request, error: error, awaited, at: lane.node) {
             return probe(script, for: record, lane)
         }
+        if Redirection(error) == .tryAgain { record.awaitsEndOfMove() }
         // However often it is repeated, it is given up in time.
         again.since = record.refusedSince
         record.watch?.refused()

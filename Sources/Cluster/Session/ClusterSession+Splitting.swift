@@ -35,6 +35,9 @@ extension ClusterSession {
         guard arguments.count > 2, case (let name, let second) = (arguments[0], arguments[1]) else { return false }
         let (requests, pieces): ([[UInt8]], GatheredAnswer)
         if case (.split(let merge), let traits) = commands.route(of: name.span, second: second.span) {
+            // An MSET of one slot is atomic: that is what hash tags are for.
+            let isWholeAssignment = traits.keyStep > 1 && refused.part < 0
+            guard !isWholeAssignment else { return false }
             requests = stride(from: 1, to: arguments.count, by: traits.keyStep).map {
                 CommandWriter.encode([name] + arguments[$0...].prefix(traits.keyStep))
             }
@@ -80,13 +83,13 @@ extension ClusterSession {
         // Usually nothing is in the way of any slot.
         let isClear =
             !hasFormerPlans && waiting.isEmpty && !isAloneInFlight && refusedSlots.isEmpty && unsettledUntil <= pending.head
-            && (mayAskReplica || !awaitsReplicaRead(of: -1))
+            && movingSlots.isIdle && (mayAskReplica || !awaitsReplicaRead(of: -1))
         for _ in 0..<(count - 1) / step {
             let start = reader.offset
             guard let key = reader.nextBulkString(in: request) else { return false }
             for _ in 1..<max(1, step) { _ = reader.nextBulkString(in: request) }
             let slot = map.slot(of: request.extracting(key))
-            guard slot != ShardMap.noSlot, let node = server(of: slot, forKey: request.extracting(key), isRead: mayAskReplica),
+            guard slot != ShardMap.noSlot, !map.isMoving(slot), let node = server(of: slot, forKey: request.extracting(key), isRead: mayAskReplica),
                 isClear || !mustWait(slot, for: node, isRead: mayAskReplica)
             else { return false }
             groups.add(start..<reader.offset, slot: slot, node: node)

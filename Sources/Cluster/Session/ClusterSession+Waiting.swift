@@ -26,6 +26,7 @@ extension ClusterSession {
     public func mapChanged(_ map: ShardMap, now: Int) {
         recordPlainCopies()
         if map.commands !== self.map.commands { learned = learned.map { map.commands.extended(to: $0.table) } }
+        movingSlots.mapChanged(from: self.map, to: map, lanes)
         if !exchange(&self.map, with: map).hasRoutes(of: map) {
             hasFormerPlans = true
             transactions.routesChanged()
@@ -57,7 +58,9 @@ extension ClusterSession {
         var blocked: Set<Int> = []
         // The time for finding a master does not run for a request that waits for replies, nor for those behind a part of a transaction.
         var excused: Set<Int> = []
+        var refused: Set<Int> = []
         for var request in all {
+            if refused.contains(request.slot) { request.record.waitsBehindRefusal(now: now) }
             if awaitsSlowReader || awaitsReplies(request) || excused.contains(request.slot) { request.since = now }
             let isBlocked = request.isForAll ? !waiting.isEmpty : blocked.contains(request.slot) || blocked.contains(Int.max)
             guard isBlocked || !start(request) else {
@@ -66,6 +69,7 @@ extension ClusterSession {
             }
             blocked.insert(request.isForAll ? .max : request.slot)
             if request.precondition?.state == .open { excused.insert(request.slot) }
+            if request.record.refusedSince > 0 { refused.insert(request.slot) }
             waiting.append(request)
         }
         flush()
@@ -116,7 +120,8 @@ extension ClusterSession {
     /// Returns whether `request` must wait for replies: a node can still refuse what is in flight, which would then run after it.
     private func awaitsReplies(_ request: WaitingRequest) -> Bool {
         if hasFormerPlans || request.precondition?.state == .open || !request.mayAskReplica && awaitsReplicaRead(of: request.slot) { return true }
-        if isAloneInFlight && request.place > lonePlace || isProbed(request.slot) || awaitsChangeOfServer(request) { return true }
+        if isAloneInFlight && request.place > lonePlace || awaitsChangeOfServer(request) { return true }
+        if isProbed(request.slot) || isGuarded(request.slot) { return true }
         return request.runsAlone && lanes.contains { $0.awaited.all.contains { $0.slot >= 0 } }
     }
 
@@ -219,6 +224,9 @@ extension ClusterSession {
         if record.options.mayBlock { askStreamEnds(ahead: bytes, for: record, at: lane, isAsking: awaited.isAsking) }
         if awaited.isAsking { prepare(lane.node, by: ClusterReply.asking) }
         if let companion = record.options.companion { prepare(lane.node, by: companion) }
+        if request.slot >= 0, map.isMoving(request.slot), record.transaction != nil || MovingSlotGuard.isNeeded(for: bytes.span, commands) {
+            movingSlots.close(request.slot)
+        }
         guard let transaction = record.transaction else { return lane.append(bytes.span, awaited) }
         transactions.send(transaction, of: record, awaited, lane)
     }

@@ -9,7 +9,8 @@ import Routing
 ///     request ──▶ slot ──▶ owner is there ──▶ lane of the owner ──▶ reply, in its turn
 ///                   └──▶ nobody is there ──▶ waiting ◀── MOVED, ASK, TRYAGAIN, CLUSTERDOWN, lost link
 ///
-/// Commands of one slot run in the order sent, whatever happens. A command that waits holds up only those of its slot.
+/// Commands for one key run in the order sent, except in the moment before a move of their slot is noticed (``MovingSlotGuard``). A command
+/// that waits for a master holds up only those of its slot.
 public final class ClusterSession {
     // The owner of the session keeps both for as long.
     unowned let links: any ClusterLinks
@@ -40,6 +41,7 @@ public final class ClusterSession {
     var isReplyBegun = false
     /// Messages that came meanwhile.
     var pushes: [UInt8] = []
+    var invalidations = RepeatedInvalidations()
     public var dice = Dice()
     /// Up to this place, requests of one slot may be in flight to two nodes.
     var unsettledUntil = 0
@@ -49,6 +51,7 @@ public final class ClusterSession {
     var refusedSlots: Set<Int> = []
     /// The same for the slot of each ``RefusedScript``.
     var probedSlots: [Int] = []
+    var movingSlots = MovingSlotGuard()
     /// The place of the last request about all keys that was sent.
     var lonePlace = -1
     /// Nil until it is needed. The getter of a lazy property would count references for each command.
@@ -97,6 +100,9 @@ public final class ClusterSession {
     public var nextAnsweredPlace: Int { pending.head }
     /// Whether no request may be submitted now.
     public var holdsUpRequests: Bool { transactionRunner?.holdsUpRequests == true }
+    /// Whether a request waits for one reply about a moving slot. The next ones are best kept back, because each reply would have to look
+    /// at all that wait. They are taken again if the reply is a refusal, which can last.
+    public var awaitsMovingSlot: Bool { !movingSlots.isIdle && waiting.contains { !refusedSlots.contains($0.slot) && isGuarded($0.slot) } }
     /// Whether nothing ties the client to its links.
     public var isIdle: Bool { unansweredCount == 0 && !isWatching && lanes.allSatisfy { $0.awaited.isEmpty } }
     /// Whether a request could not be sent yet.
@@ -104,8 +110,11 @@ public final class ClusterSession {
     public var waitingCount: Int { waiting.count }
     /// Bytes of requests that wait.
     public internal(set) var waitingBytes = 0
-    /// Bytes of replies that are not complete, or wait for earlier ones.
-    public var heldReplyBytes: Int { lanes.reduce(0) { $0 + $1.held.count } + pending.records.reduce(0) { $0 + ($1.answer?.heldBytes ?? 0) } }
+    /// Bytes of replies and messages that are not complete, or wait for earlier ones.
+    public var heldReplyBytes: Int {
+        lanes.reduce(heldMessageBytes) { $0 + $1.held.count } + pending.records.reduce(0) { $0 + ($1.answer?.heldBytes ?? 0) }
+    }
+    public var heldMessageBytes: Int { pushes.count + invalidations.byteCount }
     /// Whether waiting requests must be tried again soon, even if nothing happens.
     public var isWaiting: Bool { !waiting.isEmpty || pending.timedCount > 0 || holdsUpRequests }
     /// Whether the mirrors may get more once the answers are in.
@@ -273,7 +282,13 @@ public final class ClusterSession {
         guard let (lane, awaited) = takePlace(for: request, as: nil, slot: slot, options, map) else { return false }
         if let (key, isRead) = mirrored { addPlainCopies(of: request, key: key, isRead: isRead, at: awaited.place, map) }
         lanes[lane].append(request, awaited)
+        if known == nil, map.isMoving(slot) { guardIfNeeded(slot, behind: request) }
         return true
+    }
+
+    /// - Parameter request: as the node gets it.
+    @inline(never) func guardIfNeeded(_ slot: Int, behind request: Span<UInt8>) {
+        if MovingSlotGuard.isNeeded(for: request, commands) { movingSlots.close(slot) }
     }
 
     /// Does the same for a request that the routes may change, or whose copies need a record.
@@ -282,7 +297,11 @@ public final class ClusterSession {
         guard let (lane, awaited) = takePlace(for: request, as: sent, slot: slot, options, map) else { return false }
         if let preparation = sent?.preparation { prepare(nodes[lane], by: preparation) }
         noteSent(request, as: sent, awaited, isMirrored: true)
-        if let bytes = sent?.bytes { lanes[lane].append(bytes.span, awaited) } else { lanes[lane].append(request, awaited) }
+        func append(_ bytes: Span<UInt8>) {
+            lanes[lane].append(bytes, awaited)
+            if map.isMoving(slot) { guardIfNeeded(slot, behind: bytes) }
+        }
+        if let bytes = sent?.bytes { append(bytes.span) } else { append(request) }
         return true
     }
 
@@ -383,7 +402,7 @@ public final class ClusterSession {
     /// Returns whether an earlier request of `slot` could be overtaken at `node`.
     func mustWait(_ slot: Int, for node: ClusterMap.Node, isRead: Bool) -> Bool {
         if !waiting.isEmpty, waiting.contains(where: { $0.slot == slot || $0.isForAll }) { return true }
-        if hasFormerPlans || isAloneInFlight || isProbed(slot) || !isRead && awaitsReplicaRead(of: slot) { return true }
+        if hasFormerPlans || isAloneInFlight || isProbed(slot) || isGuarded(slot) || !isRead && awaitsReplicaRead(of: slot) { return true }
         return unsettledUntil > pending.head && isInFlight(slot, elsewhereThan: node)
     }
 
@@ -391,6 +410,8 @@ public final class ClusterSession {
         guard !refusedSlots.isEmpty || !probedSlots.isEmpty else { return false }
         return (refusedSlots.contains(slot) || probedSlots.contains(slot)) && isInFlight(slot, elsewhereThan: -1)
     }
+
+    @inline(always) func isGuarded(_ slot: Int) -> Bool { !movingSlots.isIdle && movingSlots.holds(slot, lanes) }
 
     func isInFlight(_ slot: Int, elsewhereThan node: ClusterMap.Node) -> Bool { lanes.contains { $0.node != node && $0.awaits(slot: slot) } }
 
@@ -484,6 +505,18 @@ public final class ClusterSession {
     /// Passes on a message that answers nothing, between two replies.
     public func push(_ message: Span<UInt8>) {
         if isReplyBegun { pushes.append(message) } else { message.withUnsafeBytes { answers.push($0) } }
+    }
+
+    /// Does the same with a message about changed keys; see ``RepeatedInvalidations``.
+    public func push(invalidation message: Span<UInt8>) {
+        push(message)
+        // The message waits for the end of a begun reply anyway.
+        invalidations.add(message, overtaking: pending.head + (isReplyBegun ? 1 : 0), by: nil)
+    }
+
+    /// Repeats an invalidation that goes to another client, if this one has not got all values that came before it.
+    public func repeatIfEarly(invalidation keys: Span<UInt8>, by delivery: @escaping ([UInt8]) -> Void) {
+        invalidations.add(keys, overtaking: pending.head, by: delivery)
     }
 
     /// Answers the next request without a node.

@@ -48,6 +48,8 @@ final class PendingRequest {
 
     var sentAt = 0
     var refusedSince = 0
+    /// Since when it has waited behind a request that the nodes refuse.
+    private var stalledSince = 0
     /// Until when a silent answer is waited for, because a node may hang.
     var patienceEndsAt = 0
     /// When to ask another master what any can answer.
@@ -68,6 +70,15 @@ final class PendingRequest {
         let gathered = answer ?? GatheredAnswer(place: place)
         answer = gathered
         return gathered
+    }
+
+    func waitsBehindRefusal(now: Int) {
+        if stalledSince == 0, !options.mayBlock { stalledSince = now }
+    }
+
+    /// Notes that it must wait for the end of a slot's move. Its wait behind others counts, or each request of a pipeline would take a whole hold.
+    func awaitsEndOfMove() {
+        if stalledSince > 0 { refusedSince = min(refusedSince, stalledSince) }
     }
 
     /// Notes how a part is sent.

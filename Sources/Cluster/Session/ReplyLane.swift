@@ -117,6 +117,7 @@ final class ReplyLane {
     /// Returns whether a request of `slot` is in flight that must not be overtaken.
     func awaits(slot: Int) -> Bool { awaited.all.contains { $0.slot == slot && !$0.isRead } }
     func awaitsRead(of slot: Int) -> Bool { awaited.all.contains { $0.slot == slot && $0.isRead } }
+    func awaitsAnything(of slot: Int) -> Bool { awaited.all.contains { $0.slot == slot } }
 
     /// Drops the received part of the next reply.
     func dropPartialReply() {

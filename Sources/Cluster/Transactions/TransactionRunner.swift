@@ -209,6 +209,7 @@ final class TransactionRunner {
         record.answer = nil
         record.takeBack([], part: -1)
         if record.refusedSince == 0 { record.refusedSince = session.now }
+        if Redirection(error) == .tryAgain { record.awaitsEndOfMove() }
         var again = WaitingRequest(record, [], slot: transaction.slot)
         again.since = record.refusedSince
         if error.count > 0 {

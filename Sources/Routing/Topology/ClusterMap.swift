@@ -116,6 +116,8 @@ public final class ClusterMap: Sendable {
         return owner == Self.nobody ? nil : Int(owner)
     }
 
+    public var hasMovingSlots: Bool { !movingSlots.isEmpty }
+
     /// Returns whether the keys of `slot` may be at two masters.
     @inline(__always) public func isMoving(_ slot: Int) -> Bool { !movingSlots.isEmpty && movingSlots.contains(slot) }
 

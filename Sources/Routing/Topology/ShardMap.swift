@@ -28,6 +28,7 @@ public final class ShardMap: Sendable {
     public let hasFaults: Bool
     public let commands: CommandRoutes
     public let hasClusters: Bool
+    public let hasMovingSlots: Bool
     /// Whether any route is standalone.
     public let hasStandaloneRoutes: Bool
     /// The master that has every key under the client's name, without a mirror; nil if there is none.
@@ -59,6 +60,7 @@ public final class ShardMap: Sendable {
         hasFaults = faults != nil
         commands = rules == nil ? .standard : .acrossPools
         hasClusters = pools.contains { $0.cluster != nil }
+        hasMovingSlots = pools.contains { $0.cluster?.hasMovingSlots ?? false }
         masterOfAllKeys = hasClusters ? nil : rules?.poolOfAllKeys
         soleMaster = hasFaults ? nil : masterOfAllKeys
         hasReplicas = rules?.hasReplicas == true || pools.contains { $0.cluster?.hasReplicas == true }
@@ -115,7 +117,9 @@ public final class ShardMap: Sendable {
     }
 
     /// Returns whether the keys of `slot` may be at two masters.
-    @inline(__always) public func isMoving(_ slot: Int) -> Bool { cluster(ofSlot: slot)?.isMoving(Self.hashSlot(of: slot)) == true }
+    @inline(__always) public func isMoving(_ slot: Int) -> Bool {
+        hasMovingSlots && cluster(ofSlot: slot)?.isMoving(Self.hashSlot(of: slot)) == true
+    }
 
     // MARK: Pools and their masters
 

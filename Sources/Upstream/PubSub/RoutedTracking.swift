@@ -158,7 +158,13 @@ final class RoutedTracking {
     private func invalidate(_ keys: [UInt8], by relay: InvalidationRelay?) {
         // What is in flight is read afterwards.
         if keys == TrackingRequest.allKeys, router.session.unansweredCount == 0 { readSlots = TrackedSlots() }
-        if let relay { relay.pass(on: keys) } else { router.connection?.invalidate(keys) }
+        guard let relay else { return router.connection?.invalidate(keys) ?? () }
+        relay.pass(on: keys)
+        router.session.repeatIfEarly(invalidation: keys.span) { [weak relay, weak router] keys in
+            // The client gets its value at the end of the turn.
+            router?.context.loop.atTurnEnd { if let router, !router.isClosed { relay?.pass(on: keys) } }
+        }
+        router.limitHeldMessages()
     }
 
     /// Returns whether no server would report the request, although Redis reports a flush even with NOLOOP. A standalone route flushes

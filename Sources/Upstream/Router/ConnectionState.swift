@@ -198,7 +198,9 @@ final class ConnectionState {
     /// Tells the client which keys have changed: an array of them, or null for all.
     func invalidate(_ keys: [UInt8]) {
         let version = router.session.protocolVersion
-        if version == 3 || !subscriptions.counts.isEmpty { router.session.push(TrackingRequest.message(keys, protocolVersion: version).span) }
+        guard version == 3 || !subscriptions.counts.isEmpty else { return }
+        router.session.push(invalidation: TrackingRequest.message(keys, protocolVersion: version).span)
+        router.limitHeldMessages()
     }
 
     func proceed() {

@@ -135,7 +135,9 @@ public final class Router: MasterWaiter {
     var receiver: (any RouterClient)? { output.receiver }
 
     /// Nothing is sent behind a blocking command: Redis would not run it yet, and the command could not be taken back alone.
-    private var isHeldUp: Bool { isEnding || isBlocking || streamed != nil || session.holdsUpRequests || connection?.holdsUpRequests == true }
+    private var isHeldUp: Bool {
+        isEnding || isBlocking || streamed != nil || session.holdsUpRequests || session.awaitsMovingSlot || connection?.holdsUpRequests == true
+    }
 
     /// Sets the user, database and protocol of the next requests. Nothing may be in flight if they change.
     public func adopt(_ state: SessionState) { links.adopt(state.shared) }
@@ -160,6 +162,11 @@ public final class Router: MasterWaiter {
     func invalidate(_ keys: [UInt8]) {
         connection = connection ?? ConnectionState(self)
         connection?.invalidate(keys)
+    }
+
+    /// Messages that wait behind a reply count as unread output: no server can be made to hold them back.
+    func limitHeldMessages() {
+        if session.heldMessageBytes > context.outputLimitBytes { disconnect(.outputLimit) }
     }
 
     /// Returns a link on which the client listens to `node`, however long that has no master.
