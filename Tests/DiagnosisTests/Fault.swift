@@ -64,6 +64,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
             $0.pool.hasWorkers = true
             $0.pool.answersUnknown = true
         },
+        Fault(.crossSlot, .notice, "`hash_tag`") { $0.process.poolsWithCrossSlot = ["main"] },
         Fault(.mirrorStuck, .warning, "copies of commands are dropped") { $0.pool.dropsCopies = true },
         Fault(.moveStuck, .warning, "restore the target pool") { $0.pool.moveProblem = "the target does not answer" },
         Fault(.moveStuck, .critical, "`mastergate migrate --cutover`") {
