@@ -22,12 +22,15 @@ public struct TLSClientContext: Sendable {
         self.verifiesName = verifiesPeer && verifiesName
         if let authorityFile {
             try context.trust(authorityFile: authorityFile)
-        } else if verifiesPeer, SSL_CTX_set_default_verify_paths(context.pointer) != 1 {
-            throw TLSConnection.error("the system's TLS authorities")
+        } else if verifiesPeer {
+            try SystemAuthorities.share(with: context.pointer)
         }
         if let identity { try context.show(identity) }
         SSL_CTX_set_verify(context.pointer, verifiesPeer ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nil)
     }
+
+    /// OpenSSL's store of the trusted authorities.
+    var authorities: OpaquePointer? { SSL_CTX_get_cert_store(context.pointer) }
 
     /// OpenSSL's name and version.
     static var libraryVersion: UnsafePointer<CChar> { OpenSSL_version(OPENSSL_VERSION) }
