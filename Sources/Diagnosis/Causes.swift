@@ -7,22 +7,55 @@ struct Causes {
 
     private static let contactKinds: [FindingKind] = [.cannotConnect, .passwordRefused, .unknownMaster, .rightsMissing]
 
+    /// What findings of one kind with one fix have in common. The sentinels can list hundreds of dead replicas, so they are grouped once.
+    private struct Likeness: Hashable {
+        let kind: FindingKind
+        let fix: Fix
+    }
+
+    private struct Group {
+        /// The fix, with the names of all their servers.
+        let fix: Fix
+        /// The index of the first of the worst, by whether they lack anything.
+        var leads: [Bool: Int] = [:]
+    }
+
     private let entries: [Entry]
+    private let indicesByKind: [FindingKind: [Int]]
+    private let groups: [Likeness: Group]
     /// Nil for the findings of the process.
     private let pool: PoolEvidence?
 
     init(of list: FindingList, in pool: PoolEvidence?) {
-        entries = list.all
+        let entries: [Entry] = list.all
+        self.entries = entries
+        indicesByKind = Dictionary(grouping: entries.indices) { entries[$0].kind }
+        groups = Dictionary(grouping: entries.indices) { Self.likeness(entries[$0]) }.mapValues { Self.group($0, of: entries) }
         self.pool = pool
+    }
+
+    private static func likeness(_ entry: Entry) -> Likeness { Likeness(kind: entry.kind, fix: entry.fix) }
+
+    private static func group(_ indices: [Int], of entries: [Entry]) -> Group {
+        var seen: Set<String> = []
+        let servers: [String] = indices.flatMap { entries[$0].server.isEmpty ? entries[$0].members : [entries[$0].server] }
+        var group: Group = Group(fix: entries[indices[0]].fix.located(at: CountText.list(servers.filter { seen.insert($0).inserted })))
+        for index in indices {
+            let entry: Entry = entries[index]
+            let isWorst: Bool = group.leads[entry.lacks.isEmpty].map { entry.severity > entries[$0].severity } ?? true
+            if isWorst { group.leads[entry.lacks.isEmpty] = index }
+        }
+        return group
     }
 
     /// Each cause, followed by its consequences.
     var findings: [Finding] {
         let parents: [Int?] = entries.indices.map(parent)
         let roots: [Int] = entries.indices.map { Array(sequence(first: $0) { parents[$0] }.prefix(entries.count)).last ?? $0 }
+        let indicesByRoot: [Int: [Int]] = Dictionary(grouping: entries.indices) { roots[$0] }
         var seen: Set<Int> = []
         return roots.filter { seen.insert($0).inserted }.flatMap { root in
-            findings(of: entries[root], entries.indices.filter { roots[$0] == root && $0 != root }.map { entries[$0] })
+            findings(of: entries[root], indicesByRoot[root, default: []].filter { $0 != root }.map { entries[$0] })
         }
     }
 
@@ -50,13 +83,7 @@ struct Causes {
     /// Refused is not dead, so the advice for dead members must not follow.
     private func refusesMastergate(_ entry: Entry) -> Bool { Self.contactKinds.contains(entry.kind) }
 
-    private func located(_ entry: Entry) -> Fix {
-        var seen: Set<String> = []
-        let servers: [String] = entries.filter { areAlike($0, entry) }.flatMap { $0.server.isEmpty ? $0.members : [$0.server] }
-        return entry.fix.located(at: CountText.list(servers.filter { seen.insert($0).inserted }))
-    }
-
-    private func areAlike(_ first: Entry, _ second: Entry) -> Bool { first.kind == second.kind && first.fix == second.fix }
+    private func located(_ entry: Entry) -> Fix { groups[Self.likeness(entry)]?.fix ?? entry.fix }
 
     /// Returns the index of the finding that the one at `index` follows from; nil if there is none.
     private func parent(of index: Int) -> Int? {
@@ -66,12 +93,11 @@ struct Causes {
         for lack in lacks {
             // A finding follows only from the kinds before its own, so there is no cycle.
             for kind in Self.kinds(explaining: lack).prefix(while: { $0 != entry.kind }) {
-                if let cause = entries.firstIndex(where: { $0.kind == kind && explains($0, lack, of: entry) }) { return cause }
+                if let cause = indicesByKind[kind]?.first(where: { explains(entries[$0], lack, of: entry) }) { return cause }
             }
         }
-        let alike: [Int] = entries.indices.filter { areAlike(entries[$0], entry) && entries[$0].lacks.isEmpty == entry.lacks.isEmpty }
-        let worst: Finding.Severity? = alike.map { entries[$0].severity }.max()
-        return alike.first { entries[$0].severity == worst }.flatMap { $0 == index ? nil : $0 }
+        let lead: Int? = groups[Self.likeness(entry)]?.leads[entry.lacks.isEmpty]
+        return lead == index ? nil : lead
     }
 
     private static func kinds(explaining lack: FindingList.Lack) -> [FindingKind] {

@@ -11,7 +11,8 @@ struct LossRules {
     func apply() {
         let masters = survival.groups.map(\.master.address) + (survival.silentMaster.map { [$0] } ?? [])
         var explained: [Survival.Failure] = []
-        for server in masters + survival.groups.flatMap(\.replicas).map(\.address) {
+        // The loss of a replica that does not follow changes nothing, and the sentinels can list hundreds.
+        for server in masters + survival.groups.flatMap(\.replicas).filter(\.follows).map(\.address) {
             let failures = survival.failures(losing: [server])
             for failure in failures { note(failure, losing: server) }
             explained += failures

@@ -20,8 +20,12 @@ struct SuccessionRules {
         let proxies: [String] = pool.listedProxies
         group.replicas.filter { !proxies.contains($0.address) }.forEach(check)
         group.replicas.filter(pool.mayTakeOver).forEach(checkKeyEvents)
-        ([group.master] + group.replicas).forEach(checkReplicationPassword)
-        ([group.master] + group.replicas).forEach(checkReplicationTLS)
+        // A dead replica has shown no configuration, and there can be hundreds.
+        let configured: [ServerEvidence] = ([group.master] + group.replicas).filter { !$0.configuration.isEmpty }
+        for server in configured {
+            checkReplicationPassword(of: server, among: configured)
+        }
+        checkReplicationTLS(of: configured)
         checkFiles()
     }
 
@@ -116,19 +120,19 @@ struct SuccessionRules {
             fix: [.run("CONFIG SET \(setting) \(both)", after: "At every server, run"), .keepSetting])
     }
 
-    private func checkReplicationTLS(of server: ServerEvidence) {
+    private func checkReplicationTLS(of servers: [ServerEvidence]) {
         let following: [ServerEvidence] = group.replicas.filter(\.follows)
-        guard server.configuration["tls-replication"] == "no", !following.isEmpty,
-            following.allSatisfy({ $0.configuration["tls-replication"] == "yes" })
-        else { return }
-        list.add(
-            .tlsReplication, .warning, at: server.address, "\(server.address) would replicate without TLS, so it cannot follow a new master",
-            fix: [.runThere("CONFIG SET tls-replication yes"), .keepSetting])
+        guard !following.isEmpty, following.allSatisfy({ $0.configuration["tls-replication"] == "yes" }) else { return }
+        for server in servers where server.configuration["tls-replication"] == "no" {
+            list.add(
+                .tlsReplication, .warning, at: server.address, "\(server.address) would replicate without TLS, so it cannot follow a new master",
+                fix: [.runThere("CONFIG SET tls-replication yes"), .keepSetting])
+        }
     }
 
-    private func checkReplicationPassword(of server: ServerEvidence) {
+    private func checkReplicationPassword(of server: ServerEvidence, among servers: [ServerEvidence]) {
         guard let shown = server.configuration["masterauth"] else { return }
-        let others = ([group.master] + group.replicas).filter { $0.address != server.address }
+        let others = servers.filter { $0.address != server.address }
         let required = others.compactMap { $0.configuration["requirepass"] }.filter { !$0.isEmpty }
         let working = others.filter(\.follows).compactMap { $0.configuration["masterauth"] }.filter { !$0.isEmpty }
         let isMissing = shown.isEmpty && !(required + working).isEmpty

@@ -12,6 +12,8 @@ package struct PromotionProspects: Sendable {
     }
 
     private var reports: [SentinelID: (report: SentinelReport, askedAt: Int)] = [:]
+    /// For each of those, whether it would consider the replicas that have answered it. It can list hundreds, so they are not searched.
+    private var eligibility: [SentinelID: [Endpoint: Bool]] = [:]
     /// The sentinels that the others do not know.
     private var outsiders: Set<SentinelID> = []
     /// The sentinels that have ever reported, as long as others list them.
@@ -21,6 +23,7 @@ package struct PromotionProspects: Sendable {
 
     package mutating func reported(_ report: SentinelReport, by sentinel: SentinelID, askedAt: Int, isOutsider: Bool = false) {
         reports[sentinel] = (report, askedAt)
+        eligibility[sentinel] = Dictionary(report.replicas.filter(\.isIdentified).map { ($0.endpoint, $0.mayBePromoted) }) { $0 || $1 }
         if isOutsider { outsiders.insert(sentinel) } else { outsiders.remove(sentinel) }
         heard.insert(sentinel)
         heard = heard.filter { id in reports[id] != nil || reports.values.contains { $0.report.peers.contains { $0.id == id } } }
@@ -28,13 +31,14 @@ package struct PromotionProspects: Sendable {
 
     package mutating func forget(before time: Int) {
         reports = reports.filter { $0.value.askedAt >= time }
+        eligibility = eligibility.filter { [reports] in reports[$0.key] != nil }
         outsiders.formIntersection(reports.keys)
     }
 
     /// Returns whether any sentinel would consider `server`; nil if none has had an answer from it.
     package func mayPromote(_ server: Endpoint) -> Bool? {
-        let entries = reports.values.flatMap(\.report.replicas).filter { $0.endpoint == server && $0.isIdentified }
-        return entries.isEmpty ? nil : entries.contains(where: \.mayBePromoted)
+        let verdicts = eligibility.values.compactMap { $0[server] }
+        return verdicts.isEmpty ? nil : verdicts.contains(true)
     }
 
     /// Returns whether every sentinel that reaches `replica` finds that it has been without its master for too long.

@@ -123,9 +123,10 @@ package struct PoolInspector {
         if let watcher = pool.sentinels {
             members += watcher.monitors(of: pool.settings.masterName).map { (watcher.address(of: $0), watcher.machine(of: $0)) }
         }
-        members.sort { $0.address.description < $1.address.description }
+        // A server that has never answered is on no known machine, and the sentinels can list hundreds.
+        let placed = members.filter { $0.machine.name != nil }.sorted { $0.address.description < $1.address.description }
         var names: [String: String] = [:]
-        for member in members { names["\(member.address)"] = members.first { $0.machine.isSame(as: member.machine) }?.machine.name }
+        for member in placed { names["\(member.address)"] = placed.first { $0.machine.isSame(as: member.machine) }?.machine.name }
         return names
     }
 
