@@ -38,8 +38,6 @@ final class Worker {
     private var trimmer = MemoryTrimmer()
     private lazy var arrivals = Arrivals { [unowned self] in serve($0.socket, $0.front, service: $0.service) }
     private var sweepCount = 0
-    /// The pools that a reload has removed. One that returns gets its index again.
-    private var gonePools: Set<Int> = []
     private var portServices: [LoopPlan.Service] = []
     /// How often this loop has doubted each master: after a stall, or after a reply that no master gives.
     private var doubtCounts: [Int] = []
@@ -93,8 +91,8 @@ final class Worker {
                 context.knownLinkIDs.append(KnownLinkIDs())
                 doubtCounts.append(0)
             }
-            if gonePools.remove(index) != nil { context.pools[index].expectMasterAnew() }
-            if pool.isGone { gonePools.insert(index) }
+            let wasRemoved = exchange(&context.pools[index].isRemoved, with: pool.isGone)
+            if wasRemoved, !pool.isGone { context.pools[index].expectMasterAnew() }
             if pool.kind == .cluster { context.pools[index].leadToCluster() }
             if let parent = pool.parent, plan.pools[parent].kind == .cluster { context.pools[index].clusterPool = context.pools[parent] }
             PoolCaches.keep(pool.caches, at: context.pools[index])

@@ -28,7 +28,10 @@ public final class MasterWaiters {
 
     var count: Int { subscribers.count + others.count }
     /// Without the proxy's own tasks, such as the cache's listener.
-    var clientCount: Int { (subscribers.all + others.all).count { !($0 is PersistentLink || $0 is ServerGroup || $0 is CommandInquiry) } }
+    var clientCount: Int {
+        guard count > 0 else { return 0 }
+        return (subscribers.all + others.all).count { !($0 is PersistentLink || $0 is ServerGroup || $0 is CommandInquiry) }
+    }
 
     public func add(_ waiter: any MasterWaiter) {
         let goesFirst = waiter.goesFirst

@@ -75,6 +75,8 @@ public final class UpstreamPool {
     public var tls: TLSClientContext? { didSet { promotions.drop() } }
     /// Whether a reload is about to cut its links.
     public var isBeingReplaced = false
+    /// Whether it is no longer in the configuration. It keeps its index, which messages between threads carry, and may return.
+    public var isRemoved: Bool = false
     /// Where links may go, and whether anything may be sent.
     private var gate = RouteGate<MasterRoute>()
     /// The master's state, as last reported by the control loop.
@@ -427,9 +429,10 @@ public final class UpstreamPool {
         }
     }
 
-    /// Returns whether it led to a node that has left, so long ago that nothing can wait for it.
-    private func isFormerNode(now: Int) -> Bool {
-        guard isFenced, settings.isClusterNode || settings.isReplica else { return false }
+    /// Returns whether a reload has removed it, or it led to a node that has left, so long ago that nothing can wait for it.
+    private func isRetired(now: Int) -> Bool {
+        guard isRemoved || settings.isClusterNode || settings.isReplica, isFenced else { return false }
+        guard !(cluster?.hasMirrors ?? false) else { return false }
         return links.all.isEmpty && waiters.clientCount == 0 && confirmation.isIdle && caches.all.isEmpty
             && outage.hasLasted(holdMilliseconds, now: now)
     }
@@ -437,7 +440,7 @@ public final class UpstreamPool {
     /// Cuts shared links with an overdue reply, and all links after too long a suspension, and notifies waiting clients or lets
     /// them give up.
     public func sweep(now: Int) {
-        if isFormerNode(now: now) { return }
+        if isRetired(now: now) { return }
         if gate.isHeldTooLong(now: now, limit: holdMilliseconds) { fence() }
         if outage.isUnreachable { reviewOldLinks(now: now) }
         roundTrip.timePassed(now: now)

@@ -253,6 +253,7 @@ public final class ServerGroup: MasterWaiter {
     /// The copies that are on their way to its mirrors.
     var owedCopyCount: Int { mirrors.values.flatMap(\.values).reduce(0) { $0 + $1.owedCount } }
 
+    var hasMirrors: Bool { !mirrors.isEmpty }
     func sweepMirrors(now: Int) { for links in mirrors.values { for link in links.values { link.sweep(now: now) } } }
 
     func clientGotCrossSlot() {
