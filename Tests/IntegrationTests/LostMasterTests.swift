@@ -191,6 +191,24 @@ extension RealServers {
             #expect(text.hasPrefix("NOSCRIPT"))
         }
 
+        @Test("scripts are not loaded again into a server that has only lost its connections") func scriptsAreNotLoadedIntoTheSameProcess() throws {
+            let redis = try RedisServer()
+            let proxy = try redis.mastergate(["--threads", "1"])
+            let (client, direct) = (try proxy.resp(), try redis.client())
+            #expect(try client.command("EVAL", "return 1", "0") == .integer(1))
+            func loadsAfterLoss() throws -> [Substring] {
+                try direct.command("CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes")
+                try Patience.wait("the script to run") {
+                    try client.command("EVALSHA", "e0e1f9fabfc9d4800c877a703b823ac0578ff8db", "0") == .integer(1)
+                }
+                return try #require(try direct.command("INFO", "commandstats").text).split(separator: ",").filter { $0.contains("cmdstat_script") }
+                    .compactMap { $0.split(separator: "=").last }
+            }
+            // The first loss may come before the server has told its id.
+            let before = try loadsAfterLoss()
+            #expect(try loadsAfterLoss() == before)
+        }
+
         @Test("a master is not used while it loads its data") func aMasterIsNotUsedWhileItLoadsItsData() throws {
             let cluster = try LocalCluster.started {
                 $0.replicaCount = 0

@@ -3,8 +3,10 @@ import RESP
 
 /// How a request changes the server's scripts.
 public enum ScriptEvent: Equatable, Sendable {
-    /// The server now has this script.
+    /// The server now has this script, by SCRIPT LOAD.
     case loaded([UInt8])
+    /// The same by EVAL. Newer servers keep only the last few hundred of these.
+    case evaluated([UInt8])
     /// The server no longer has any scripts.
     case flushed
 
@@ -13,7 +15,7 @@ public enum ScriptEvent: Equatable, Sendable {
         switch kind {
         case .eval:
             guard let body = Self.argument(1, of: request) else { return nil }
-            self = .loaded(body)
+            self = .evaluated(body)
         case .scriptLoad:
             guard let body = Self.argument(2, of: request) else { return nil }
             self = .loaded(body)
@@ -23,6 +25,23 @@ public enum ScriptEvent: Equatable, Sendable {
             guard options.count <= 1, options.allSatisfy({ CommandWord.equals($0, "SYNC") || CommandWord.equals($0, "ASYNC") }) else { return nil }
             self = .flushed
         default: return nil
+        }
+    }
+
+    /// The script that the server now has; nil after a flush.
+    public var script: [UInt8]? {
+        switch self {
+        case .loaded(let script), .evaluated(let script): script
+        case .flushed: nil
+        }
+    }
+
+    /// Returns the same event about another form of its script.
+    public func replacingScript(by script: [UInt8]) -> ScriptEvent {
+        switch self {
+        case .loaded: .loaded(script)
+        case .evaluated: .evaluated(script)
+        case .flushed: .flushed
         }
     }
 
@@ -39,8 +58,7 @@ public enum ScriptEvent: Equatable, Sendable {
     }
 }
 
-/// The scripts that clients sent to a master, to be loaded into the next one. Otherwise EVALSHA would fail there, because a new
-/// master has none of them. Functions are replicated, so they need no such care.
+/// The scripts that were used last, within a bound.
 ///
 /// There are two halves of equal size. Used scripts move to the young half; when that is full, it replaces the old one. So
 /// scripts in use stay, and those generated for a single call are dropped without a search. Source:
@@ -58,6 +76,8 @@ public struct ScriptCache: Sendable {
 
     public var isEmpty: Bool { young.isEmpty && old.isEmpty }
     public var scripts: [[UInt8]] { Array(young) + Array(old) }
+
+    func contains(_ script: [UInt8]) -> Bool { young.contains(script) || old.contains(script) }
 
     /// Adds a script. Returns whether it is new.
     public mutating func insert(_ script: [UInt8]) -> Bool {
@@ -78,12 +98,5 @@ public struct ScriptCache: Sendable {
         young = []
         old = []
         youngBytes = 0
-    }
-
-    /// The requests that load all scripts.
-    public var requests: [UInt8] {
-        var output: [UInt8] = []
-        for script in scripts { CommandWriter.append([Array("SCRIPT".utf8), Array("LOAD".utf8), script], to: &output) }
-        return output
     }
 }

@@ -33,7 +33,8 @@ extension SettingKey {
         "Maximum memory for the unanswered commands and subscriptions of a client with a connection of its own, kept to repeat them")
     package static let failoverScriptMemory = SettingKey(
         "failover.script_memory", .size(0...SettingBounds.sizeMax), default: "4mb", isReloadable: false,
-        "Maximum memory per worker thread for scripts, kept to load them into a new master; 0 for none")
+        "Maximum memory per worker thread for the scripts of SCRIPT LOAD, and as much for those of EVAL, kept to load them into a new master; 0 for none"
+    )
     package static let scanRestart = SettingKey(
         "scan.restart", .boolean, default: "false", isReloadable: true,
         "Whether a SCAN that was begun on the former master starts again on the new one, which repeats some elements; otherwise it gets an error. The same for HSCAN, SSCAN and ZSCAN"

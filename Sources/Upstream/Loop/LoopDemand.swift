@@ -13,7 +13,7 @@ extension LoopContext {
     public func assumeRestarts() {
         for pool in pools {
             pool.distrustServer()
-            pool.scripts.serverMayBeEmpty()
+            pool.scripts.serverMayHaveRestarted()
         }
     }
 

@@ -1,26 +1,46 @@
 import EventLoop
 import Forwarding
 import RESP
+import Servers
 
 /// The scripts of a pool's master: those to load into the next one, and whether short ones may share its links.
 public final class MasterScripts {
     /// How long clients wait for the scripts to be loaded.
     private static let loadingMillisecondsMax = 1000
 
+    private static let identification: [UInt8] = OwnCommand.encode("INFO", "server")
+
+    /// A server process that has received all known scripts.
+    private struct Holder {
+        let generation: UInt64
+        let processID: String
+
+        /// Returns nil if the server does not tell its id.
+        init?(generation: UInt64, information: ReplyValue) {
+            guard let processID = ServerInformation(information).identity.processID else { return nil }
+            self.generation = generation
+            self.processID = processID
+        }
+    }
+
     private unowned let pool: UpstreamPool
-    private var cache: ScriptCache
-    /// The generation of the master that has them; 0 before the first master.
+    private var cache: KnownScripts
+    /// The generation of the master that has them; 0 before the first master, and `.max` if it is in doubt.
     private var generation: UInt64 = 0
+    /// Redis never evicts a script of SCRIPT LOAD, so a suspected restart alone must not load them again.
+    private var holder: Holder?
+    /// Whether scripts must be loaded even into that process.
+    private var lacksScripts: Bool = false
     private var loadingSince: Int?
     /// Whether the server may lack more than is being loaded.
     private var isLoadingOutdated = false
 
     init(_ pool: UpstreamPool) {
         self.pool = pool
-        cache = ScriptCache(bytesMax: pool.settings.keepsClients ? pool.settings.failover.scriptMemoryBytes : 0)
+        cache = KnownScripts(bytesMax: pool.settings.keepsClients ? pool.settings.failover.scriptMemoryBytes : 0)
     }
 
-    var known: [[UInt8]] { cache.scripts }
+    var known: [ScriptEvent] { cache.all }
 
     private var isLoading: Bool { loadingSince != nil }
 
@@ -31,28 +51,49 @@ public final class MasterScripts {
 
     /// Notes a change to the server's scripts. Returns whether it is new.
     func note(_ event: ScriptEvent) -> Bool {
-        switch event {
-        case .loaded(let script): guard cache.insert(script) else { return false }
-        case .flushed:
-            pool.shortScripts.forget()
-            guard !cache.isEmpty else { return false }
-            cache.removeAll()
+        if event == .flushed { pool.shortScripts.forget() }
+        let isFirst: Bool = cache.isEmpty
+        guard cache.note(event) else { return false }
+        // The first loop never rests, so it asks for all.
+        if isFirst, pool.context.index == 0, pool.cluster == nil {
+            pool.loop.atTurnEnd { [self] in identifyHolder() }
         }
         pool.cluster?.scripts.note(event)
         return true
     }
 
+    /// Asks which process is receiving the first script. It is not asked again after a failure, because another one might answer then.
+    private func identifyHolder() {
+        guard let current = pool.route?.generation, pool.hasRoute, pool.access.mayServeOwnUser else { return }
+        let question = ServerQuestion(Self.identification) { [unowned self] answered in
+            guard let answered else { return }
+            pool.idle.takeBack(answered.link)
+            let found: Holder? = Holder(generation: current, information: answered.answer)
+            holder = found
+            pool.context.tellOthers { [index = pool.index] in if $0.pools.indices.contains(index) { $0.pools[index].scripts.holder = found } }
+        }
+        question.isConfirmed = false
+        guard let link = pool.links.link(carrying: SessionState(), for: question), link.isReady else { return }
+        question.linkBecameReady(link)
+    }
+
     /// Loads what `other` knows into a master that has none of it.
     public func adopt(_ other: MasterScripts) { adopt(other.known) }
 
-    func adopt(_ scripts: [[UInt8]]) {
-        for script in scripts { _ = cache.insert(script) }
+    func adopt(_ scripts: [ScriptEvent]) {
+        for script in scripts { cache.note(script) }
         if let group = pool.cluster { group.scripts.load(into: group.members) }
         serverMayBeEmpty()
         load()
     }
 
-    func serverMayBeEmpty() { (generation, isLoadingOutdated) = (.max, true) }
+    func serverMayHaveRestarted() { (generation, isLoadingOutdated) = (.max, true) }
+
+    /// Notes that the server may lack scripts even if it is the same process.
+    func serverMayBeEmpty() {
+        lacksScripts = true
+        serverMayHaveRestarted()
+    }
 
     /// Loads the scripts into the master, unless it has them. Links on which they may be called are opened only afterwards.
     func load() {
@@ -65,19 +106,45 @@ public final class MasterScripts {
         guard generation != current, !isLoading else { return }
         guard generation != 0, !cache.isEmpty else {
             generation = current
+            lacksScripts = false
             return
         }
         guard pool.access.mayServeOwnUser else { return }
-        let loader = ServerQuestion(cache.requests, count: cache.scripts.count) { [unowned self] answered in
-            loadingSince = nil
-            if let link = answered?.link {
-                link.mayOweReplies = true
-                pool.idle.takeBack(link)
-                if isLoadingOutdated { load() } else { generation = current }
-            }
-            pool.waiters.wake()
+        let mayBeHolder: Bool = !lacksScripts && holder?.generation == current
+        let question: ServerQuestion = mayBeHolder ? comparison(in: current) : loader(in: current)
+        if pool.links.open(carrying: SessionState(), for: question) != nil { (loadingSince, isLoadingOutdated) = (now, false) }
+    }
+
+    /// Returns the question whether the master is still the holder. Another process gets the scripts over the same link.
+    private func comparison(in current: UInt64) -> ServerQuestion {
+        ServerQuestion(Self.identification) { [unowned self] answered in
+            guard let answered else { return loadingEnded(on: nil, in: current) }
+            let found: Holder? = Holder(generation: current, information: answered.answer)
+            guard let found, found.processID == holder?.processID else { return loader(in: current).ask(on: answered.link) }
+            loadingEnded(on: answered.link, in: current)
         }
-        if pool.links.open(carrying: SessionState(), for: loader) != nil { (loadingSince, isLoadingOutdated) = (now, false) }
+    }
+
+    private func loader(in current: UInt64) -> ServerQuestion {
+        let loads: (bytes: [UInt8], count: Int) = cache.requests
+        return ServerQuestion(loads.bytes + Self.identification, count: loads.count + 1) { [unowned self] answered in
+            if let answered, !isLoadingOutdated {
+                holder = Holder(generation: current, information: answered.answer)
+                lacksScripts = false
+            }
+            answered?.link.mayOweReplies = true
+            loadingEnded(on: answered?.link, in: current)
+        }
+    }
+
+    /// - Parameter link: nil if it was lost.
+    private func loadingEnded(on link: UpstreamLink?, in current: UInt64) {
+        loadingSince = nil
+        if let link {
+            pool.idle.takeBack(link)
+            if isLoadingOutdated { load() } else { generation = current }
+        }
+        pool.waiters.wake()
     }
 
     // MARK: Scripts on shared links

@@ -207,7 +207,7 @@ public final class PoolLinks {
             pool.sampler?.report()
             term.linkLost(now: pool.loop.nowMilliseconds, pool.census)
             // A restart ends every link.
-            if !isAnyReady { pool.scripts.serverMayBeEmpty() }
+            if !isAnyReady { pool.scripts.serverMayHaveRestarted() }
         }
         isLost = true
         pool.context.linkFailed(pool, "\(reason)")

@@ -50,13 +50,13 @@ final class GroupScripts {
 
     /// Notes a change to the scripts, for this loop and for masters to come.
     func note(_ event: ScriptEvent) {
-        guard case .loaded(let script) = event else {
+        guard event != .flushed else {
             seen.removeAll()
             evaluated = EvaluatedScripts()
             for member in group.members { _ = member.scripts.note(.flushed) }
             return
         }
-        for member in group.members { for form in forms(of: [script], at: member) { _ = member.scripts.note(.loaded(form)) } }
+        for member in group.members { for form in forms(of: [event], at: member) { _ = member.scripts.note(form) } }
     }
 
     /// Loads the scripts of the group's clients into `members`.
@@ -81,7 +81,8 @@ final class GroupScripts {
         return routes.areAllStandalone ? [.wrapped] : [.original, .wrapped]
     }
 
-    private func forms(of scripts: [[UInt8]], at member: UpstreamPool) -> [[UInt8]] {
-        Self.forms(at: member.index, group.map.routes).flatMap { $0 == .original ? scripts : scripts.map { wrapped.wrap($0).text } }
+    private func forms(of scripts: [ScriptEvent], at member: UpstreamPool) -> [ScriptEvent] {
+        func wrap(_ event: ScriptEvent) -> ScriptEvent? { event.script.map { event.replacingScript(by: wrapped.wrap($0).text) } }
+        return Self.forms(at: member.index, group.map.routes).flatMap { $0 == .original ? scripts : scripts.compactMap(wrap) }
     }
 }

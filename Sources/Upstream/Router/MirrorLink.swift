@@ -29,7 +29,7 @@ final class MirrorLink {
     /// Whether the mirror has refused the client's user.
     private var dropsScripts = false
     /// The scripts that were sent, which a server that was restarted no longer has.
-    private var scripts = ScriptCache(bytesMax: 4 << 20)
+    private var scripts = KnownScripts(bytesMax: 4 << 20)
     /// What gets each awaited reply, for as long as any is compared; nil for nobody.
     private var comparisons = FirstInFirstOut<ReplyComparison?>()
     private var comparisonCount = 0
@@ -45,8 +45,8 @@ final class MirrorLink {
     private static let comparisonsMax = 10_000
 
     /// - Parameter known: the scripts that clients have loaded before there was this mirror.
-    init(_ pool: UpstreamPool, _ context: LoopContext, identity: Int, scripts known: [[UInt8]]) {
-        for script in known { _ = scripts.insert(script) }
+    init(_ pool: UpstreamPool, _ context: LoopContext, identity: Int, scripts known: [ScriptEvent]) {
+        for script in known { scripts.note(script) }
         (self.pool, self.context) = (pool, context)
         link = PersistentLink(pool, context, state: SessionState(identity: identity))
         link.loginRefused = { [unowned self] in
@@ -58,9 +58,10 @@ final class MirrorLink {
         link.greeting = { [unowned self] in
             pool.counters.mirrored += queuedCount
             unansweredCount = queuedCount
-            awaitedCount = queuedReplyCount + scripts.scripts.count
+            let loads = scripts.requests
+            awaitedCount = queuedReplyCount + loads.count
             (queuedCount, queuedReplyCount) = (0, 0)
-            return scripts.requests + exchange(&queue, with: [])
+            return loads.bytes + exchange(&queue, with: [])
         }
         link.received = { [unowned self] in received($0) }
         link.owedCount = { [unowned self] in awaitedCount }
@@ -193,11 +194,7 @@ final class MirrorLink {
     func stop() { link.stop() }
 
     private func noteScript(_ request: Span<UInt8>) {
-        switch ScriptEvent(KeptRequest.kind(of: request, context.kinds), request) {
-        case .loaded(let script)?: _ = scripts.insert(script)
-        case .flushed?: scripts.removeAll()
-        case nil: break
-        }
+        if let event = ScriptEvent(KeptRequest.kind(of: request, context.kinds), request) { scripts.note(event) }
     }
 
     /// Notes `count` awaited replies, the last of which is compared. Commands that wait for a link are not.

@@ -46,7 +46,7 @@ final class ScriptDirectory {
     /// Follows a SCRIPT LOAD or SCRIPT FLUSH.
     func note(_ event: ScriptEvent) {
         router.links.mayWrite = true
-        guard case .loaded(let script) = event else { return send("UNLINK", [key]) }
+        guard let script = event.script else { return send("UNLINK", [key]) }
         let digest = router.group.scripts.wrapped.wrap(script).clientDigest
         send("EVAL", [Self.store, Array("1".utf8), key, digest, script])
     }
