@@ -32,6 +32,17 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+// The bytes that the C library has handed out, over all threads.
+static inline size_t mg_allocated_bytes(void) {
+#if __GLIBC_PREREQ(2, 33)
+    struct mallinfo2 heap = mallinfo2();
+    return heap.uordblks + heap.hblkhd;
+#else
+    struct mallinfo heap = mallinfo();
+    return (size_t)(unsigned)heap.uordblks + (unsigned)heap.hblkhd;
+#endif
+}
+
 // Whether the loop waits for the event. event_pending() asks for more, and through a call.
 static inline int mg_event_is_added(const struct event *event) {
     return event->ev_evcallback.evcb_flags & EVLIST_INSERTED;

@@ -26,10 +26,26 @@ public struct MemoryReturn: Sendable {
         free(block)
         mallopt(M_TRIM_THRESHOLD, Int32(keptBytes))
     }
+}
 
-    /// Returns the free pages between the used blocks of all threads.
-    public static func trimGaps() {
+/// Returns the free pages between the used blocks of all threads to the system. The C library makes a system call for each gap, also for one
+/// that it has returned before, so it is asked only after more memory has become free.
+public struct HeapGaps {
+    private static let worthwhileBytes: Int = 1 << 20
+
+    /// The least resident memory that was not in use since the last trim, in bytes.
+    private var unusedBytesMin: Int = 0
+
+    public init() {}
+
+    private var unusedBytes: Int { ProcessFigures.residentBytesNow() - Int(mg_allocated_bytes()) }
+
+    public mutating func trimIfGrown() {
         guard Simulation.current == nil else { return }
+        let unused: Int = unusedBytes
+        unusedBytesMin = min(unusedBytesMin, unused)
+        guard unused - unusedBytesMin >= Self.worthwhileBytes else { return }
         malloc_trim(0)
+        unusedBytesMin = unusedBytes
     }
 }

@@ -8,6 +8,7 @@ struct MemoryTrimmer {
     private static let limitParts: Int = 8
 
     private var dueAt: Int = 0
+    private var gaps: HeapGaps = HeapGaps()
 
     mutating func sweep(_ context: LoopContext, now: Int) {
         guard now >= dueAt || !context.memory.isPlentiful else { return }
@@ -15,13 +16,13 @@ struct MemoryTrimmer {
         trim(context)
     }
 
-    func trim(_ context: LoopContext) {
+    mutating func trim(_ context: LoopContext) {
         let memory = MemoryReturn(keptBytes: (context.memory.maxBytes ?? .max) / Self.limitParts / context.loopCount)
         memory.trimOwnHeap()
         context.runningSideMailbox?.post { _ in memory.trimOwnHeap() }
         // The first loop never rests, so it acts for all.
         if context.index == 0 {
-            MemoryReturn.trimGaps()
+            gaps.trimIfGrown()
         }
     }
 }
