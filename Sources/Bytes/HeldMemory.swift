@@ -40,4 +40,23 @@ public struct HeldBytes: ~Copyable {
         if isUnfinished { HeldMemory.addUnfinished(difference) }
         count = bytes
     }
+
+    /// Does the same, but counts nothing below ``HeldMemory/countedBytesMin``. All loops share the counter, so small requests leave it alone.
+    @inline(__always) public mutating func change(toLarge bytes: Int) {
+        change(to: bytes >= HeldMemory.countedBytesMin ? bytes : 0)
+    }
+}
+
+/// The same share for a value that can be copied. It is released with the last copy.
+public final class HeldShare: Equatable {
+    private var held: HeldBytes = HeldBytes()
+
+    /// Returns nil below ``HeldMemory/countedBytesMin``.
+    public init?(_ bytes: Int) {
+        guard bytes >= HeldMemory.countedBytesMin else { return nil }
+        held.change(to: bytes)
+    }
+
+    /// A share is no part of its owner's value.
+    public static func == (left: HeldShare, right: HeldShare) -> Bool { true }
 }

@@ -43,6 +43,10 @@ public final class EventLoop {
     /// Called with the milliseconds slept, before the callback that noticed the gap, or before the output of the turn is sent.
     public var slept: ((Int) -> Void)?
 
+    /// The level of ``HeldMemory`` above which ``heldMemoryRose`` is called after a read, in bytes.
+    public var heldBytesAlarm: Int = .max
+    public var heldMemoryRose: (() -> Void)?
+
     /// - Throws: ``IOError`` if libevent cannot create an event base.
     public init() throws(IOError) {
         guard let configuration = event_config_new() else { throw IOError("event_config_new", ENOMEM) }
@@ -109,6 +113,11 @@ public final class EventLoop {
     public func refreshNow() -> Int {
         nowMilliseconds = MonotonicClock.nowMilliseconds()
         return nowMilliseconds
+    }
+
+    /// Compares the memory that clients hold with the alarm. The owner may close any connection then.
+    @inline(__always) public func checkHeldMemory() {
+        if HeldMemory.bytes > heldBytesAlarm { heldMemoryRose?() }
     }
 
     /// Records the time at the start of a callback.

@@ -29,6 +29,8 @@ public struct HTTPIntake {
         var given: AssembledHead?
         /// Set once the head is complete.
         var reading: Reading?
+        /// The share of a large head while its body arrives.
+        var heldHead: HeldShare?
         var body = GrowingBytes()
         /// The body counts towards the memory of incomplete requests.
         private var held = HeldBytes(isUnfinished: true)
@@ -91,6 +93,9 @@ public struct HTTPIntake {
 
     /// Bytes received of the awaited body.
     public var bodyBytes: Int { partial?.body.count ?? 0 }
+
+    /// The memory of the request whose body is awaited, in bytes.
+    public var heldBytes: Int { bodyBytes + (partial?.reading?.headBytes.count ?? 0) }
 
     /// Reads one step of `bytes` and returns the number of bytes used. If the plan is to run a command, it is parsed into
     /// `command`. Fields identical to those of the last head are taken from `memo`.
@@ -219,6 +224,7 @@ public struct HTTPIntake {
         let copy = [UInt8](headSpan)
         let kept = Partial(RequestHeadParser(limits: rules.limits))
         kept.reading = Reading(head: head, headBytes: copy, decoder: BodyDecoder(head, limits: rules.limits), sender: sender)
+        kept.heldHead = HeldShare(copy.count)
         partial = kept
         return (.bodyBegins(expectsContinue: head.expectsContinue), headBytes)
     }

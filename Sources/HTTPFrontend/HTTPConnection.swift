@@ -146,7 +146,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         // Input that can be handled at once is not copied.
         arriving = bytes
         pump()
-        if let rest = arriving, !rest.isEmpty { begunWork.input.append(rest) }
+        if let rest = arriving, !rest.isEmpty, !flags[.hasLeft] { begunWork.input.append(rest) }
         arriving = nil
     }
 
@@ -338,7 +338,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             if isLastRequest() { slot.command.endConnection() }
             if inFlight.isEmpty, case .single = slot.command.kind { http.meter.beginTiming(owner) }
             // A command that can start at once is not stored.
-            if !sender.run(inPlace: &slot.command) { begunWork.backlog.append(.run(slot.command)) }
+            if !sender.run(inPlace: &slot.command) { begunWork.backlog.append(.run(slot.command.waiting())) }
         case .plan(let plan): add(plan, slot.command)
         }
         unfinished?.headStartedAt = nil
@@ -354,7 +354,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Adds the plan for the request that was read last.
     @inline(never) private func add(_ plan: GatewayPlan, _ command: GatewayCommand) {
         let (isLast, work) = (isLastRequest(), begunWork)
-        var command = command
+        var command = command.waiting()
         if isLast { command.endConnection() }
         switch plan {
         case .respond(let answer, let framing): work.backlog.append(.respond(answer, isLast ? framing.closing : framing))
@@ -582,7 +582,10 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var front: Front? { flags[.isCarried] ? nil : .http }
     var carrier: RequestLedger.Owner? { http2?.connectionOwner }
     var bufferedBytes: Int { socket?.unsentBytes ?? 0 }
-    var heldBytes: Int { owedBytes + intake.bodyBytes + (unfinished?.heldBytes ?? 0) }
+    var heldBytes: Int {
+        let unsent = (connection?.unsentBytes ?? 0) + (unfinished?.replies?.owedBytes ?? 0)
+        return unsent + intake.heldBytes + (unfinished?.heldBytes ?? 0) + dispatcher.heldBytes(for: owner, in: context)
+    }
     var inFlightAtHeldPools: [(pool: Int, count: Int)] { dispatcher.inFlightAtHeldServers(inFlight.count, of: pool) }
     /// A router counts for itself.
     var inFlightWhileHeld: Int { dispatcher.link == nil || isBlocked ? 0 : inFlight.count }
@@ -614,8 +617,17 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     func evict() {
-        if isAllAnswered, intake.bodyBytes > MemoryBounds.smallBytes, bufferedBytes == 0 { return refuseForMemory() }
+        if socket != nil, inFlight.isEmpty, bufferedBytes == 0 {
+            if !hasBacklog, isInBody { return refuseForMemory() }
+            if let framing = unfinished?.unstartedFraming {
+                context.counters.memoryRefusals += 1
+                return responder.respond(.outOfMemory, framing.closing, .memoryLimit)
+            }
+        }
+        let requests = dispatcher.eviction(of: owner, in: context)
         close(.memoryLimit)
+        requests.drop()
+        connection?.abortDroppingOutput()
     }
 
     func routerDisconnects(_ reason: CloseReason) { close(reason, reason == .clientClosed ? .finishing : .aborting) }
@@ -632,6 +644,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         sender.dropLink(closingRouter: true)
         sender.stopWaiting()
         unfinished?.end()
+        intake.end()
         inFlight.removeAll()
         inFlight.returnMemory(to: &http.presentationReserve)
     }

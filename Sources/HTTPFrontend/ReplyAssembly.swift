@@ -48,6 +48,7 @@ final class ReplyAssembly {
     /// The replies that have arrived since the long one, and their size.
     private var waiting = FirstInFirstOut<Whole>()
     private var waitingBytes = 0
+    private var heldFrames: HeldBytes = HeldBytes()
 
     init(_ client: HTTPConnection) { self.client = client }
 
@@ -184,6 +185,7 @@ final class ReplyAssembly {
         long?.leftBytes -= slice.count
         guard slice.count == sending.leftBytes else { return }
         long = nil
+        heldFrames.change(to: 0)
         client.inFlight.dropFirst()
         context.discard(answer)
         if !sending.laterFrames.isEmpty { client.sendUnrequested(sending.laterFrames) }
@@ -200,6 +202,7 @@ final class ReplyAssembly {
     func holdWhileSending(_ frame: [UInt8]) -> Int? {
         guard long?.output != nil else { return nil }
         long?.laterFrames += frame
+        heldFrames.change(toLarge: long?.laterFrames.count ?? 0)
         return long?.laterFrames.count
     }
 }

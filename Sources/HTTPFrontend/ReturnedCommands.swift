@@ -12,6 +12,7 @@ final class ReturnedCommands: RetryingClient {
     private init(_ client: HTTPConnection) { self.client = client }
 
     var isEmpty: Bool { queue.isEmpty }
+    var heldBytes: Int { queue.byteCount }
     var wasCutShort: Bool { queue.wasCutShort }
     func replyArrived() { queue.replyArrived() }
 

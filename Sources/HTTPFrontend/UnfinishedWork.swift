@@ -23,6 +23,15 @@ final class UnfinishedWork {
         case subscription(SubscriptionCommand, GatewayCommand)
         /// WebSocket in Webdis mode: refuse a command, because only subscriptions are allowed now.
         case refuseAfterSubscription
+
+        fileprivate var heldBytes: Int {
+            switch self {
+            case .run(let command), .subscription(_, let command): command.arguments.count
+            case .settle(let post): post.bodyAsValue.command.arguments.count + post.bodyAsCommand.command.arguments.count
+            case .batch(let batch): batch.heldBytes
+            case .respond, .proceed, .reply, .upgrade, .refuseAfterSubscription: 0
+            }
+        }
     }
 
     /// Commands that have returned from a link. They come before the backlog.
@@ -56,7 +65,22 @@ final class UnfinishedWork {
     /// Whether a request waits to be begun.
     var hasBacklog: Bool { !backlog.isEmpty || plannedBytes != nil || returned?.isEmpty == false }
     var hasWaitingRequests: Bool { hasBacklog || webSocket?.hasWaitingMessages ?? false }
-    var heldBytes: Int { (replies?.heldBytes ?? 0) + input.capacity + (plannedBytes ?? 0) + (webSocket?.messageBytes ?? 0) }
+    var heldBytes: Int {
+        let arriving = input.capacity + (plannedBytes ?? 0) + (webSocket?.messageBytes ?? 0)
+        let waiting = backlog.all.reduce(returned?.heldBytes ?? 0) { $0 + $1.heldBytes }
+        return arriving + waiting + (replies?.heldBytes ?? 0)
+    }
+
+    /// The framing of the response to the next request, if nothing of that request has run.
+    var unstartedFraming: ResponseFraming? {
+        guard webSocket == nil, stream == nil, returned?.isEmpty ?? true, let step = backlog.first else { return nil }
+        switch step {
+        case .run(let command): return command.presentation.framing
+        case .settle(let post): return post.bodyAsCommand.command.presentation.framing
+        case .batch(let batch): return batch.hasBegun ? nil : batch.answer.presentation.framing
+        case .respond, .proceed, .reply, .upgrade, .subscription, .refuseAfterSubscription: return nil
+        }
+    }
 
     /// Whether nothing is left.
     var isEmpty: Bool {
@@ -69,6 +93,8 @@ final class UnfinishedWork {
         webSocket.take()?.end()
         stream?.end()
         backlog.releaseMemory()
+        input.removeAll()
+        transaction = nil
         (returned, replies, plannedBytes, headStartedAt) = (nil, nil, nil, nil)
     }
 }

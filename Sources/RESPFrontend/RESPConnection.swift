@@ -651,7 +651,10 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var front: Front? { .resp }
     var userName: String { pool.users.name(of: session.state.identity) }
     var bufferedBytes: Int { socket?.unsentBytes ?? 0 }
-    var heldBytes: Int { bufferedBytes + (slowPath?.input.capacity ?? 0) + session.keptBytes }
+    var heldBytes: Int {
+        let inFlight = session.keptBytes + dispatcher.heldBytes(for: owner, in: context)
+        return (connection?.unsentBytes ?? 0) + (slowPath?.heldBytes ?? 0) + inFlight
+    }
     /// A router counts for itself.
     var inFlightWhileHeld: Int {
         session.isBlocking || !session.isMatched ? 0 : session.ownAwaitedCount + (dispatcher.link == nil ? 0 : session.inFlight)
@@ -714,7 +717,14 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     func linkGaveUpWaiting(_ link: SharedLink) { close(.outputLimit) }
-    func evict() { close(.memoryLimit) }
+
+    func evict() {
+        let requests = dispatcher.eviction(of: owner, ownLink: own?.link, in: context)
+        defer { requests.drop() }
+        guard !waiting.hasOnlyUnsentRequests else { return waiting.refuseForMemory() }
+        close(.memoryLimit)
+        connection?.abortDroppingOutput()
+    }
 
     /// Closes after the reply to QUIT or to a malformed request.
     func close(_ reason: CloseReason, with reply: [UInt8]) {

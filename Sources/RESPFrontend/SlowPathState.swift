@@ -44,6 +44,9 @@ final class SlowPathState {
         return begun
     }
 
+    /// The memory of the requests that wait here and on the own link, in bytes.
+    var heldBytes: Int { input.capacity + (retries?.byteCount ?? 0) + (own?.unsentBytes ?? 0) }
+
     var isOver: Bool {
         input.isEmpty && own == nil && retries?.isOver != false && login == nil && subscriberTicket == nil && departureCheck == nil
             && outputStall == nil && loggedOutAt == nil && !(waitsForMemory || isNameHidden || isKilled || isDraining || hasAborted)

@@ -80,14 +80,25 @@ struct WaitReview {
         guard !socket.isReadingWanted else { return }
         let state = client.begunSlowPath
         if state.waitsForMemory, client.silentMilliseconds > context.memory.waitMilliseconds, [.idle, .listening].contains(wait) {
-            context.counters.memoryRefusals += 1
-            client.answer(Array("-OOM the proxy is above memory.max; the command was not executed\r\n".utf8))
-            return client.close(.memoryLimit, .lingering)
+            return refuseForMemory()
         }
         guard !client.takesReplies, socket.hasUnreadInput else { return }
         var stall = formerStall ?? OutputStall()
         guard !stall.isOverdue(unsentBytes: socket.unsentBytes, now: now) else { return client.close(.outputLimit) }
         state.outputStall = stall
+    }
+
+    /// Whether the client's next reply is that to a request which no server has got whole, so that an error can stand in its place.
+    var hasOnlyUnsentRequests: Bool {
+        guard client.socket != nil, client.bufferedBytes == 0, client.session.isMatched, !client.hasReturnedRequests else { return false }
+        guard client.router?.isListening != true else { return false }
+        return client.session.isMidRequest ? client.session.awaitedCount == 1 : client.session.awaitedCount == 0 && client.hasPendingRequests
+    }
+
+    func refuseForMemory() {
+        context.counters.memoryRefusals += 1
+        client.answer(Array("-OOM the proxy is above memory.max; the command was not executed\r\n".utf8))
+        client.close(.memoryLimit, .lingering)
     }
 
     /// Goes on with the client's ``DepartureCheck``. Returns whether its requests must wait for that. Without a master nothing can run anyway.

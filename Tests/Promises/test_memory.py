@@ -154,3 +154,50 @@ def test_websocket_says_that_a_command_with_too_large_a_reply_was_run(cell, mega
     eventually(lambda: client.has_received(" run") or client.has_ended)
     expect(b"the command was run" in client.received and b'":503' not in client.received, client.received[-300:])
     expect_equal(cell.home.master.direct.call("EXISTS", key), 0, "the number of such keys")
+
+
+@promise(CALM, [RESP2, HTTP])
+def test_requests_that_pile_up_stay_within_the_limit(cell):
+    """Each is far below the size from which on a request passes in pieces."""
+    count, value = 150, "x" * 60_000
+    gate = cell.own_gate({"memory.max": "2mb"})
+    small, *uploaders = [cell.connect(gate) for _ in range(1 + count)]
+    keys = [cell.key(f"upload-{index}") for index in range(count)]
+    small.must("SET", cell.key(), "before")
+    gate.command("PAUSE")
+    before = gate.peak_memory()
+    small.send("SET", cell.key(), "small")
+    for client, key in zip(uploaders, keys, strict=True):
+        client.send("SET", key, value)
+    gate.catch_up()
+    growth = gate.peak_memory() - before
+    gate.command("RESUME")
+    replies = [client.receive() for client in uploaders]
+    stored = [cell.stored(key) == value for key in keys]
+    small_reply = small.receive()
+    small.must("DEL", *keys)
+    expect_equal(small_reply, "OK", "SET of the small client")
+    expect(growth < count * len(value) * 0.6, f"memory has grown by {growth // 1024} KB")
+    # A client that is disconnected cannot know.
+    untrue = [reply for reply, is_stored in zip(replies, stored, strict=True) if reply != CLOSED and is_stored != (reply == "OK")]
+    expect_equal(untrue, [], "the replies that the data contradict")
+    expect("OK" in replies, "no upload was kept")
+    refusals = [reply for reply in replies if reply != "OK"]
+    expect(all(reply == CLOSED or "memory" in str(reply) for reply in refusals), f"the refusals: {set(map(str, refusals))}")
+    expect("memory.max" in gate.log(), "the log does not name the setting")
+
+
+@promise(CALM, [HTTP])
+def test_message_to_many_streams_stays_within_the_limit(cell):
+    """One read becomes a copy for each stream. The message is larger than what the kernel takes of it at once."""
+    count, size = 40, 6 * MEGABYTE
+    gate = cell.own_gate({"memory.max": "24mb"})
+    for _ in range(count):
+        Subscriber(cell, gate, "SUBSCRIBE", cell.key())
+    bystander = Subscriber(cell, gate, "SUBSCRIBE", cell.key("other"))
+    before = gate.peak_memory()
+    publisher = cell.connect(cell.gate(), RESP2)
+    publisher.must("PUBLISH", cell.key(), b"x" * size)
+    expect(bystander.hears(publisher, cell.key("other")), "the stream of another channel has ended")
+    growth = gate.peak_memory() - before
+    expect(growth < count * size / 3, f"memory has grown by {growth // MEGABYTE} MB")

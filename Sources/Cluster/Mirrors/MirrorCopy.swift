@@ -22,6 +22,8 @@ public final class MirrorCopy {
     }
 
     let sender: Sender
+    /// The size of the requests that it keeps.
+    let byteCount: Int
     /// The name of the command if the replies can be compared; otherwise nil.
     private(set) var comparedName: [UInt8]?
     private let commands: [MirroredCommand]
@@ -53,6 +55,7 @@ public final class MirrorCopy {
         self.routes = routes
         self.sender = sender
         self.draw = draw
+        byteCount = requests.count
         guard mirrors?.contains(where: isChosen) ?? commands.contains(where: { $0.mirrors(routes, neighbour: firstKey).contains(where: isChosen) })
         else {
             return nil

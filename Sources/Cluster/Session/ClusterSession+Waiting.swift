@@ -20,6 +20,7 @@ extension ClusterSession {
         waitingBytes += request.request.count
         let index = waiting.lastIndex { ($0.place, $0.part) <= (request.place, request.part) }
         waiting.insert(request, at: index.map { $0 + 1 } ?? 0)
+        countWaiting()
     }
 
     /// Takes over a new map.
@@ -72,6 +73,7 @@ extension ClusterSession {
             if request.record.refusedSince > 0 { refused.insert(request.slot) }
             waiting.append(request)
         }
+        countWaiting()
         flush()
     }
 
@@ -114,6 +116,7 @@ extension ClusterSession {
         guard now >= record.patienceEndsAt + 2 * usualReplyMilliseconds + opening else { return }
         waitingBytes -= waiting.reduce(0) { $1.record === record ? $0 + $1.request.count : $0 }
         waiting.removeAll { $0.record === record }
+        countWaiting()
         record.answer?.giveUp()
     }
 

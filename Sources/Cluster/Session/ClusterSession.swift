@@ -37,10 +37,12 @@ public final class ClusterSession {
     var waiting: [WaitingRequest] = [] {
         didSet { if waiting.isEmpty { waitingBytes = 0 } }
     }
+    private var heldWaiting: HeldBytes = HeldBytes()
     /// Whether a part of the oldest request's reply was passed on.
     var isReplyBegun = false
     /// Messages that came meanwhile.
-    var pushes: [UInt8] = []
+    var pushes: [UInt8] = [] { didSet { heldPushes.change(toLarge: pushes.count) } }
+    private var heldPushes: HeldBytes = HeldBytes()
     var invalidations = RepeatedInvalidations()
     public var dice = Dice()
     /// Up to this place, requests of one slot may be in flight to two nodes.
@@ -110,6 +112,8 @@ public final class ClusterSession {
     public var waitingCount: Int { waiting.count }
     /// Bytes of requests that wait.
     public internal(set) var waitingBytes = 0
+    /// The memory of requests that wait, and of what is kept of those in flight, in bytes.
+    public var heldRequestBytes: Int { pending.records.reduce(heldWaiting.count) { $0 + $1.keptBytes + ($1.answer?.requestBytes ?? 0) } }
     /// Bytes of replies and messages that are not complete, or wait for earlier ones.
     public var heldReplyBytes: Int {
         lanes.reduce(heldMessageBytes) { $0 + $1.held.count } + pending.records.reduce(0) { $0 + ($1.answer?.heldBytes ?? 0) }
@@ -121,6 +125,15 @@ public final class ClusterSession {
     public var hasCopies: Bool { !plainCopies.isEmpty || pending.records.contains { !$0.copies.isEmpty } }
     /// Whether the next answer is complete, and held back for a millisecond only.
     public var holdsWokenAnswer: Bool { pending[pending.head].map { $0.options.delayMilliseconds == 1 && $0.answer?.isComplete == true } ?? false }
+
+    /// Counts the requests that wait towards ``HeldMemory``.
+    func countWaiting() { heldWaiting.change(toLarge: waitingBytes + waiting.count * WaitingRequest.recordBytes) }
+
+    /// Forgets the requests that wait, without an answer.
+    public func dropWaiting() {
+        waiting = []
+        countWaiting()
+    }
 
     // MARK: Requests
 

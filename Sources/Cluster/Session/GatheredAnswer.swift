@@ -19,6 +19,7 @@ final class GatheredAnswer {
     private let merge: ReplyMerge
     private let keyPlaces: [[Int]]
     private let request: [UInt8]
+    private let heldRequest: HeldShare?
     private var replies: ReplyParts { didSet { held.change(to: replies.byteCount) } }
     private var held = HeldBytes()
     private var missingCount: Int
@@ -40,6 +41,7 @@ final class GatheredAnswer {
         self.merge = merge
         self.keyPlaces = keyPlaces
         self.request = request
+        heldRequest = HeldShare(request.count)
         self.changesData = changesData
         self.bytesMax = bytesMax
         replies = ReplyParts(count: partCount)
@@ -47,6 +49,7 @@ final class GatheredAnswer {
     }
 
     var heldBytes: Int { replies.byteCount }
+    var requestBytes: Int { request.count }
     /// What has come of the only reply, if that is large, no error, and reaches the client unchanged.
     var largeBeginning: [UInt8]? {
         let isVerbatim =

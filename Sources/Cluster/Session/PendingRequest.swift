@@ -18,7 +18,7 @@ final class PendingRequest {
 
     // MARK: What kind of request it is
 
-    var transaction: SentTransaction?
+    var transaction: SentTransaction? { didSet { countKept() } }
     /// What a WATCH adds its keys to.
     var watch: KeyWatch?
     var page: ScanPage?
@@ -34,6 +34,9 @@ final class PendingRequest {
     private var clientForms = ByPart<[UInt8]>()
     /// What the mirrors get of each part if it runs.
     private(set) var copies = ByPart<MirrorCopy>()
+    /// The bytes of those forms and copies.
+    private var partBytes: Int = 0 { didSet { countKept() } }
+    private var held: HeldBytes = HeldBytes()
     /// What they must know of a reply that is too large to gather.
     var outline: ReplyOutline?
     var streamEnds: StreamEnds?
@@ -72,6 +75,12 @@ final class PendingRequest {
         return gathered
     }
 
+    /// The bytes that it keeps of the request until the answer.
+    var keptBytes: Int { partBytes + (transaction?.commands.count ?? 0) }
+
+    private func countKept() { held.change(toLarge: keptBytes) }
+    private func keptBytes(ofPart part: Int) -> Int { (clientForms[part]?.count ?? 0) + (copies[part]?.byteCount ?? 0) }
+
     func waitsBehindRefusal(now: Int) {
         if stalledSince == 0, !options.mayBlock { stalledSince = now }
     }
@@ -83,14 +92,17 @@ final class PendingRequest {
 
     /// Notes how a part is sent.
     func sent(part: Int, clientForm: [UInt8]?, rewrite: ReplyRewrite?, copy: MirrorCopy?) {
+        let formerBytes = keptBytes(ofPart: part)
         if let clientForm { clientForms[part] = clientForm }
         if let copy { copies[part] = copy }
+        partBytes += keptBytes(ofPart: part) - formerBytes
         if rewrite != nil { gather() }
         if rewrite != nil || answer?.rewrites.isEmpty == false { answer?.rewrites[max(0, part)] = rewrite }
     }
 
     /// Forgets how a part was sent that has not run. Returns it with the client's names, to be planned again.
     @discardableResult func takeBack(_ returned: [UInt8], part: Int) -> [UInt8] {
+        partBytes -= keptBytes(ofPart: part)
         copies[part] = nil
         guard let original = clientForms[part].take() else { return returned }
         // A blocking command returns with the rest of its timeout.

@@ -15,7 +15,7 @@ struct Replanning {
         session.waiting.removeAll { $0.record.refusedScript != nil }
         for probe in probes { session.failed(probe.record, part: probe.part, .unknown) }
         let all = session.waiting
-        session.waiting = []
+        session.dropWaiting()
         for request in all where request.place >= session.pending.head { replan(request) }
         session.hasFormerPlans = false
     }

@@ -57,6 +57,9 @@ struct WaitingRequest {
         mayAskReplica = awaited.isRead
     }
 
+    /// The approximate memory of one waiting request beside its bytes: this value, its record and its answer.
+    static let recordBytes: Int = 1024
+
     var place: Int { record.place }
 
     /// Whether it concerns all keys, so that nothing may overtake it.

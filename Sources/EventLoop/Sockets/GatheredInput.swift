@@ -42,6 +42,7 @@ struct GatheredInput {
                 guard let socket = entries[index].socket.take(), count >= 0 else { continue }
                 loop.beginCallback()
                 socket.deliver(gathered: UnsafeRawBufferPointer(rebasing: buffer[used..<(used &+ count)]))
+                loop.checkHeldMemory()
                 used &+= count
             }
         }

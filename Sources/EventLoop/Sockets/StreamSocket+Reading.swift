@@ -13,6 +13,7 @@ extension StreamSocket {
         } while phase != .closed && isReadingWanted && tls?.hasPending == true
         // TLS may have needed this read before it could continue writing.
         if tls != nil, phase != .closed, unsentBytes > 0 { writeOutput(on: loop) }
+        withLoop { $0.checkHeldMemory() }
     }
 
     func discard() {

@@ -400,6 +400,12 @@ public final class StreamSocket: SocketEventHandler {
         closeDescriptor(reason: .local)
     }
 
+    /// Does the same, also to a socket that is finishing, and frees its output at once instead of at the end of the turn.
+    public func abortDroppingOutput() {
+        abort()
+        output.removeAll()
+    }
+
     func fail(_ reason: StreamCloseReason) {
         rememberPeer()
         closeDescriptor(reason: reason)

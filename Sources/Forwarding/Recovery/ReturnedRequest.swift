@@ -30,6 +30,14 @@ public enum ReturnedRequest: Sendable, Equatable {
         }
     }
 
+    /// The bytes that it keeps.
+    public var byteCount: Int {
+        switch self {
+        case .resend(let bytes), .rerun(let bytes), .reply(let bytes): bytes.count
+        case .unknown, .notExecuted: 0
+        }
+    }
+
     /// Size above which a request goes over a link for itself, and is sent twice at most: a server closes the link for one that is above
     /// its limits. In bytes.
     public static let largeBytes = 512 << 10

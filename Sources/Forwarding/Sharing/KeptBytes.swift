@@ -4,7 +4,8 @@ import Bytes
 struct KeptBytes: ~Copyable {
     private var copies = ByteBuffer()
     /// A large request, if it is all that is kept.
-    private var adopted: [UInt8] = []
+    private var adopted: [UInt8] = [] { didSet { heldAdopted.change(to: adopted.count) } }
+    private var heldAdopted: HeldBytes = HeldBytes()
     /// Bytes of it that have been consumed.
     private var adoptedStart = 0
 

@@ -1,3 +1,5 @@
+import Bytes
+
 /// A client's WATCH and MULTI. Redis keeps them while the client's own link stands. When that link ends, they become a ``LostTransaction``.
 struct ClientTransaction {
     private static let retainedBytesMax: Int = 4096
@@ -13,7 +15,8 @@ struct ClientTransaction {
     /// Whether the queued commands will change the connection. The proxy does not read their results.
     var changesConnection: Bool = false
     /// The answered requests from MULTI on, so that a reload can queue them elsewhere.
-    private(set) var queued: [UInt8] = []
+    private(set) var queued: [UInt8] = [] { didSet { held = HeldShare(queued.count) } }
+    private var held: HeldShare?
     /// Whether one of them was refused, or could not be kept.
     var lacksQueued: Bool = false
 

@@ -31,7 +31,7 @@ public struct GatewayCommand: Equatable {
     public private(set) var isRerun = false
 
     /// The memory of a large command; released with its last copy.
-    private var held: HeldCommand?
+    private var held: HeldShare?
 
     public enum Kind: Equatable {
         /// One reply makes one response.
@@ -84,7 +84,17 @@ public struct GatewayCommand: Equatable {
     public var isLarge: Bool { arguments.count > LargeRequest.bytesMin }
 
     /// Counts a large command towards the memory that clients hold.
-    public mutating func holdIfLarge() { held = isLarge ? HeldCommand(arguments.count) : nil }
+    public mutating func holdIfLarge() { held = held ?? HeldShare(arguments.count) }
+
+    /// Prepares the command for a wait of unknown length: it is counted, and gives up the spare memory that an earlier, larger one has left.
+    public func waiting() -> GatewayCommand {
+        var kept: GatewayCommand = self
+        if !isLarge, arguments.capacity > arguments.count + ByteBuffer.retainedBytesMax {
+            kept.arguments = [UInt8](arguments.span)
+        }
+        kept.holdIfLarge()
+        return kept
+    }
 
     /// Whether the client may wait long for the reply, or the response is endless.
     @inline(__always) public var mayLast: Bool {
@@ -133,13 +143,4 @@ public struct GatewayCommand: Equatable {
         if case .bulkString(let range)? = reader.next(in: arguments.span) { firstArgument = range }
         holdIfLarge()
     }
-}
-
-/// The memory of a large command, counted towards what clients hold.
-private final class HeldCommand: Equatable {
-    private var held = HeldBytes()
-
-    init(_ bytes: Int) { held.change(to: bytes) }
-
-    static func == (left: HeldCommand, right: HeldCommand) -> Bool { true }
 }

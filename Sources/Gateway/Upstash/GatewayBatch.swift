@@ -51,6 +51,11 @@ public final class GatewayBatch {
         for index in ends.indices where bytes(of: index).count > LargeRequest.bytesMin { large[index] = command(index) }
     }
 
+    /// The memory of its commands, in bytes.
+    public var heldBytes: Int { large.values.reduce(held.count) { $0 + $1.arguments.count } }
+    /// Whether a command has been taken. A transaction is taken whole, and never begun.
+    public var hasBegun: Bool { place > 0 }
+
     /// The next part; nil after the last.
     public var next: Part? { part(place) }
 

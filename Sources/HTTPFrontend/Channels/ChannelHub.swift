@@ -187,7 +187,11 @@ final class ChannelHub {
     private func handOut() {
         guard let messages = run else { return }
         run = nil
-        for id in table.listeners(to: messages.topic) { listeners[id]?.published(messages, by: self) }
+        for id in table.listeners(to: messages.topic) {
+            listeners[id]?.published(messages, by: self)
+            // One read becomes a copy for each listener.
+            loop.checkHeldMemory()
+        }
         renderings.removeAll(keepingCapacity: true)
     }
 

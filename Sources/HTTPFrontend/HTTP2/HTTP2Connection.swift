@@ -251,7 +251,7 @@ extension HTTP2Connection: FrontConnection {
     func evict() {
         close(.memoryLimit)
         // A connection that was closed before may still hold its output.
-        socket.abort()
+        socket.abortDroppingOutput()
     }
 
     /// The streams are drained separately, because they are in the loop's table as well.

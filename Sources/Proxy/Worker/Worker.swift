@@ -190,7 +190,7 @@ final class Worker {
     /// - Parameter tls: for connections accepted from now on.
     func settingsChanged(_ settings: Settings, _ plan: LoopPlan, _ tls: TLSContexts) {
         context.settings = settings
-        context.memory = MemoryBounds(settings.memory)
+        context.memory = MemoryBounds(settings)
         context.limitRates(plan.rates)
         context.beginAccessLog()
         loop.pauseForBatches(upTo: settings.batchPauseMicroseconds)
@@ -416,8 +416,7 @@ final class Worker {
 
     private func sweep() {
         let now = loop.nowMilliseconds
-        context.checkMemory()
-        if context.memory.isExceeded { context.evict() }
+        context.sweepMemory()
         trimmer.sweep(context, now: now)
         context.notices.timePassed(now: now)
         context.newcomers.timePassed(now: now)

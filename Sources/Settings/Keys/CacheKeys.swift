@@ -31,6 +31,16 @@ extension Settings {
         }
     }
 
+    /// The most memory of all caches together. Services with the same pool and settings share one.
+    package var cacheBytesMax: Int {
+        var distinct: [(pool: Int, cache: Cache)] = []
+        for service in services {
+            guard let cache = service.cache, !distinct.contains(where: { $0 == (service.pool, cache) }) else { continue }
+            distinct.append((service.pool, cache))
+        }
+        return distinct.reduce(0) { $0 + $1.cache.bytesMax }
+    }
+
     /// Names the services whose cache cannot answer anything.
     var unusedCacheWarnings: [String] {
         services.filter { $0.cache != nil }.compactMap { service in

@@ -1,7 +1,7 @@
 extension SettingKey {
     package static let memoryMax = SettingKey(
         "memory.max", .size(0...(1 << 44)), default: "0", isReloadable: true,
-        "Maximum memory for the requests and replies of all clients together; above it, large ones wait or are refused, and the largest clients are disconnected. 0 for 80 % of the container's memory limit, if there is one"
+        "Maximum memory for the requests and replies of all clients together; above it, large ones wait or are refused, and the largest clients are disconnected. 0 for 70 % of what the process (16 MB) and its caches leave of the container's memory limit, if there is one"
     )
     package static let memoryUnfinished = SettingKey(
         "memory.unfinished", .size(1 << 20...SettingBounds.sizeMax), default: "160mb", isReloadable: true,

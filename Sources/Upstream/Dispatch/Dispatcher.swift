@@ -241,6 +241,19 @@ public struct Dispatcher {
         return link.take()
     }
 
+    /// Returns the memory that the client's requests take behind its frontend: on a link of its own, and in its router.
+    public func heldBytes(for owner: RequestLedger.Owner, in context: LoopContext) -> Int {
+        let onLink: Int = isDedicated ? link?.heldBytes ?? 0 : 0
+        return onLink + (context.routers[owner]?.heldBytes ?? 0)
+    }
+
+    /// Returns what must be freed there once the client has been evicted.
+    ///
+    /// - Parameter ownLink: a link that the frontend keeps for the client.
+    public func eviction(of owner: RequestLedger.Owner, ownLink: UpstreamLink? = nil, in context: LoopContext) -> EvictedRequests {
+        EvictedRequests(links: [ownLink, isDedicated ? link?.link : nil].compactMap { $0 }, context.routers[owner])
+    }
+
     /// Follows a reload that has given the client's service another pool or other routes. What is in flight is answered where it is.
     public mutating func follow(_ move: ServiceMove, _ waiter: any MasterWaiter) {
         link?.recall(from: move.formerMap, to: move.pool.group.map)

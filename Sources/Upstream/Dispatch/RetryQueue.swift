@@ -19,6 +19,9 @@ public protocol RetryingClient: AnyObject {
 /// client has sent since.
 public final class RetryQueue {
     private var verdicts = FirstInFirstOut<ReturnedRequest>()
+    /// Bytes of the requests that wait to be sent again.
+    public private(set) var byteCount: Int = 0 { didSet { held.change(toLarge: byteCount) } }
+    private var held: HeldBytes = HeldBytes()
     /// Whether a large request was cut short, and no reply has come since.
     public private(set) var wasCutShort = false
 
@@ -35,10 +38,15 @@ public final class RetryQueue {
         let bounded = returned.map { $0.bounded { exchange(&wasCutShort, with: true) } }
         for verdict in bounded { pool?.count(verdict) }
         verdicts.putFirst(bounded)
+        byteCount += bounded.reduce(0) { $0 + $1.byteCount }
     }
 
     public func replyArrived() { wasCutShort = false }
-    public func removeAll() { verdicts.releaseMemory() }
+
+    public func removeAll() {
+        verdicts.releaseMemory()
+        byteCount = 0
+    }
 
     /// Handles what can be handled now. Returns false while some must wait.
     ///
@@ -53,7 +61,10 @@ public final class RetryQueue {
                 let taken = client.sendAgain(requests, isRerun: isRerun)
                 guard taken >= requests.count else {
                     // A transaction may go command by command now.
-                    if taken > 0 { verdicts.first = (isRerun ? ReturnedRequest.rerun : ReturnedRequest.resend)(Array(requests[taken...])) }
+                    if taken > 0, !verdicts.isEmpty {
+                        verdicts.first = (isRerun ? ReturnedRequest.rerun : ReturnedRequest.resend)(Array(requests[taken...]))
+                        byteCount -= taken
+                    }
                     return false
                 }
             case .answer(let reply): client.answerReturned(with: reply)
@@ -66,6 +77,7 @@ public final class RetryQueue {
                 }
                 client.answerReturned(with: failure, awaitsData: awaitsData)
             }
+            byteCount -= verdicts.first?.byteCount ?? 0
             verdicts.dropFirst()
         }
         return true

@@ -693,6 +693,9 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         bytes.withUnsafeBytes { link.sendSlice(UnsafeRawBufferPointer(rebasing: $0[sentBytes..<end])) }
     }
 
+    /// The memory of its requests, in bytes.
+    var heldBytes: Int { session.ledger.keptBytes + (link?.unsentBytes ?? 0) }
+
     /// Bytes of a large request that the link has not received yet.
     private var largeBytesLeft: Int { large.map { $0.bytes.count - $0.sentBytes } ?? 0 }
 

@@ -402,6 +402,13 @@ public final class UpstreamLink: StreamSocketDelegate {
         confirmed?.stop()
     }
 
+    /// Does the same, and frees its unsent requests at once.
+    func discardDroppingRequests() {
+        let former: StreamSocket? = socket
+        discard()
+        former?.abortDroppingOutput()
+    }
+
     /// Cuts the link by RST and notifies its owner at once, so that no further byte reaches the former master.
     func fence() { cut(.fenced) }
 

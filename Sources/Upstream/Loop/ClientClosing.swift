@@ -45,7 +45,8 @@ package struct ClientClosing {
         release()
         // A client that has read nothing for the whole timeout gets no second one.
         if manner == .aborting || reason == .idleTimeout && manner == .finishing && socket.unsentBytes > 0 {
-            socket.abort()
+            // A stream of HTTP/2 may be in the middle of writing its output.
+            if client.front == nil { socket.abort() } else { socket.abortDroppingOutput() }
         } else {
             socket.finish(lingering: manner == .lingering, stallMilliseconds: stallMilliseconds)
         }

@@ -94,6 +94,7 @@ public final class LoopContext {
     /// The keys that clients of any loop have written; nil unless reads at replicas must find them.
     var recentWrites: RecentWrites?
     public var memory: MemoryBounds
+    private(set) lazy var eviction: ClientEviction = ClientEviction(self)
     /// Unsent bytes that a client may have before its next replies are delayed.
     public internal(set) var comfortableOutputBytes = 0
     /// The requests that are being dispatched behind routes or a cluster.
@@ -116,9 +117,10 @@ public final class LoopContext {
         self.post = post
         self.postToLoop = postToLoop
         kinds = CommandKinds(commands.catalog)
-        memory = MemoryBounds(settings.memory)
+        memory = MemoryBounds(settings)
         notices = LoopNotices(log, loopIndex: index)
         traffic.context = self
+        loop.heldMemoryRose = { [weak self] in self?.heldMemoryRose() }
         checkMemory()
     }
 

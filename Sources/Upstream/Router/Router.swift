@@ -56,7 +56,8 @@ public final class Router: MasterWaiter {
     private var streamed: StreamedRequest?
     /// Requests that wait for an earlier one.
     private var postponed = FirstInFirstOut<(bytes: [UInt8], request: Request, manner: Manner)>()
-    private var postponedBytes = 0
+    private var postponedBytes = 0 { didSet { heldPostponed.change(toLarge: postponedBytes) } }
+    private var heldPostponed: HeldBytes = HeldBytes()
     /// Why the client is disconnected after the last reply; nil if it stays.
     private var ending: CloseReason?
     private var isEnding: Bool { ending != nil }
@@ -129,7 +130,11 @@ public final class Router: MasterWaiter {
     var withholdsNextReply: Bool { withheldPlace == session.nextAnsweredPlace }
     /// Bytes of requests that no link has taken yet.
     var backlogBytes: Int { session.waitingBytes + postponedBytes }
-    var heldBytes: Int { backlogBytes + session.queuedBytes + session.heldReplyBytes + output.byteCount }
+    /// The memory that it holds for the client, in bytes.
+    var heldBytes: Int {
+        let requests = postponedBytes + session.heldRequestBytes + session.queuedBytes + (streamed?.heldBytes ?? 0)
+        return requests + links.ownBytes + session.heldReplyBytes + output.byteCount
+    }
     var awaitsNothing: Bool { output.isIdle && postponed.isEmpty }
     var lastAnswerWasError: Bool { output.lastWasError }
     var receiver: (any RouterClient)? { output.receiver }
@@ -565,6 +570,18 @@ public final class Router: MasterWaiter {
         streamed.take()?.stop()
         connection?.stop()
         endUnlessMirrorsWait()
+    }
+
+    /// The links that no other client uses.
+    var ownLinks: [UpstreamLink] { links.own + [streamed?.link].compactMap { $0 } }
+
+    /// Frees the requests of a client that is evicted now, and not only at the end of the turn.
+    func dropRequests() {
+        close()
+        end()
+        session.dropWaiting()
+        postponed.releaseMemory()
+        postponedBytes = 0
     }
 
     /// Ends once the replies are in that tell what the mirrors get.

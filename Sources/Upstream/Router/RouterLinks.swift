@@ -202,6 +202,9 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     var isOpening: Bool { entries.contains { $0.isOwn && !$0.link.isReady && !$0.link.isGone } }
     var mayBeBlocked: Bool { entries.contains { $0.isOwn && $0.link.mayBeBlocked } }
     var blockedLink: UpstreamLink? { entries.first { $0.isOwn && $0.link.mayBeBlocked }?.link.link }
+    var own: [UpstreamLink] { entries.filter(\.isOwn).compactMap(\.link.link) }
+    /// The memory of the requests on those links, in bytes.
+    var ownBytes: Int { entries.reduce(0) { $0 + ($1.isOwn ? $1.link.heldBytes : 0) } }
     /// The links on which replies are awaited.
     var busyLinks: [UpstreamLink] { entries.filter { session.awaitedCount(of: $0.node) > 0 }.compactMap(\.link.link) }
 
@@ -521,9 +524,10 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     // MARK: In the loop's table
 
     var hasEnded: Bool { router.receiver?.hasEnded ?? true }
-    var heldBytes: Int { router.heldBytes }
+    /// A client that is still there is charged itself.
+    var heldBytes: Int { router.client == nil || router.isClosed ? router.heldBytes : 0 }
     func sweep(now: Int) { router.sweep(now: now) }
-    func evict() { if router.isClosed { router.end() } else { router.disconnect(.memoryLimit) } }
+    func evict() { if router.isClosed { router.dropRequests() } else { router.disconnect(.memoryLimit) } }
 
     private var inFlight: [(pool: Int, count: Int)] {
         entries.filter { !($0.isOwn && $0.link.mayBeBlocked) }.map { ($0.node, session.awaitedCount(of: $0.node)) }

@@ -35,9 +35,11 @@ final class StreamedRequest: UpstreamLinkOwner {
     /// See ``RequestBeginning/head``; nil once it is sent.
     private var head: (bytes: [UInt8], replacedCount: Int)?
     private var phase = Phase.connecting
-    private var link: UpstreamLink?
+    private(set) var link: UpstreamLink?
     /// What is left of the request, if it is whole already.
     private var rest: ArraySlice<UInt8> = []
+    /// The opening, and a whole request until its last slice is sent.
+    private var held: HeldBytes = HeldBytes()
     private var framer = ReplyFramer(nestingDepthMax: 128)
     private var reply: [UInt8] = []
     /// The node that a redirection has named, and whether the slot is only on its way there.
@@ -64,7 +66,10 @@ final class StreamedRequest: UpstreamLinkOwner {
         (self.router, self.beginning, head) = (router, beginning, beginning.head)
         opening = ([UInt8](bytes.extracting(0..<min(bytes.count, Self.sliceBytes))), request)
         place = router.session.expect()
+        held.change(toLarge: opening.bytes.count)
     }
+
+    var heldBytes: Int { held.count + (link?.unsentBytes ?? 0) }
 
     /// Plans the request again. One that is half sent to where it no longer belongs fails without having run.
     func routesChanged() {
@@ -117,6 +122,7 @@ final class StreamedRequest: UpstreamLinkOwner {
     /// Sends a request that is whole already, a slice at a time.
     func pass(whole bytes: [UInt8]) {
         rest = bytes[...]
+        held.change(toLarge: opening.bytes.count + bytes.count)
         proceed()
     }
 
@@ -126,6 +132,7 @@ final class StreamedRequest: UpstreamLinkOwner {
         while !rest.isEmpty, takesInput {
             let slice = rest.prefix((head?.replacedCount ?? 0) + Self.sliceBytes)
             rest = slice.count < rest.count ? rest.dropFirst(slice.count) : []
+            if rest.isEmpty { held.change(toLarge: opening.bytes.count) }
             slice.withUnsafeBytes { take($0, isLast: rest.isEmpty) }
         }
     }
