@@ -138,7 +138,7 @@ deb:
 	@ls .build/debian/*.deb
 
 check-deb: dependencies deb dist
-	python3 Tests/Tools/check-deb.py
+	python3 Tests/Deployment/check-deb.py
 
 image: CHART_TAG = $(shell sed -n 's/^appVersion: "*\([^"]*\)"*/\1/p' k8s/helm/mastergate/Chart.yaml)
 image:
@@ -185,7 +185,7 @@ test-servers: dependencies $(if $(PROGRAM),,debug-program)
 
 # The debug build checks every link that it lends again.
 isolation: dependencies debug-program
-	python3 Tests/Tools/isolation.py --seconds 30 --program .build/debug/mastergate
+	python3 Tests/Promises/isolation.py --seconds 30 --program .build/debug/mastergate
 
 SWIFT_FILES = Package.swift Sources Tests
 
@@ -208,24 +208,24 @@ allocations: benchmarks
 bench: dependencies benchmarks
 	@status=0; \
 	.build/release/benchmarks $(if $(FILTER),--filter '$(FILTER)') || status=$$?; \
-	[ -n '$(FILTER)' ] || python3 Tests/Tools/allocations.py || status=$$?; \
+	[ -n '$(FILTER)' ] || python3 Tests/Benchmarks/allocations.py || status=$$?; \
 	[ -n '$(FILTER)' ] || $(MAKE) instructions || status=$$?; \
-	[ -n '$(FILTER)' ] || python3 Tests/Tools/end-to-end.py $(BENCH) || status=$$?; \
-	[ -n '$(FILTER)' ] || python3 Tests/Tools/heavy-loads.py || status=$$?; \
+	[ -n '$(FILTER)' ] || python3 Tests/Benchmarks/end-to-end.py $(BENCH) || status=$$?; \
+	[ -n '$(FILTER)' ] || python3 Tests/Benchmarks/heavy-loads.py || status=$$?; \
 	exit $$status
 
 instructions: dependencies $(BUILT)
 	@$(call provide,valgrind callgrind_control,valgrind)
-	@python3 -B Tests/Tools/instructions.py --program '$(BUILT)' $(INSTRUCTIONS)
+	@python3 -B Tests/Benchmarks/instructions.py --program '$(BUILT)' $(INSTRUCTIONS)
 
 round-trips: dependencies $(BUILT)
-	@python3 -B Tests/Tools/round-trips.py --program '$(BUILT)'
+	@python3 -B Tests/Benchmarks/round-trips.py --program '$(BUILT)'
 
 failover-waits: dependencies $(BUILT)
-	@python3 -B Tests/Tools/failover-waits.py --program '$(BUILT)'
+	@python3 -B Tests/Benchmarks/failover-waits.py --program '$(BUILT)'
 
 migration-rate: dependencies build
-	@python3 -B Tests/Tools/migration-rate.py
+	@python3 -B Tests/Benchmarks/migration-rate.py
 
 sanitize: dependencies
 	Tests/Tools/sanitize.sh $(SANITIZE)
@@ -234,9 +234,9 @@ fuzz: dependencies
 	python3 Tests/Fuzz/fuzz.py --seconds $(or $(SECONDS),60) $(FUZZ)
 
 soak: dependencies build
-	python3 Tests/Tools/soak.py $(SOAK)
-	python3 Tests/Tools/isolation.py --seconds $(or $(ISOLATION),300)
-	python3 Tests/Tools/isolation.py --seconds $(or $(ISOLATION),300) --losses
+	python3 Tests/Promises/soak.py $(SOAK)
+	python3 Tests/Promises/isolation.py --seconds $(or $(ISOLATION),300)
+	python3 Tests/Promises/isolation.py --seconds $(or $(ISOLATION),300) --losses
 	$(MAKE) write-histories
 	$(MAKE) storms
 	env -u STORMS LONG_TESTS=1 SWIFT_DETERMINISTIC_HASHING=1 SCHEDULES=$(or $(SCHEDULES),20000) swift test --skip-build --filter SimulationTests --filter RandomReply
@@ -257,59 +257,59 @@ storms: python test-programs
 
 write-histories: dependencies $(BUILT)
 	@$(call provide,ip,iproute2)
-	python3 -B Tests/Tools/write-histories.py --program '$(BUILT)' --topology sentinels $(HISTORIES)
-	python3 -B Tests/Tools/write-histories.py --program '$(BUILT)' --topology cluster $(HISTORIES)
+	python3 -B Tests/Promises/write-histories.py --program '$(BUILT)' --topology sentinels $(HISTORIES)
+	python3 -B Tests/Promises/write-histories.py --program '$(BUILT)' --topology cluster $(HISTORIES)
 
 doctor-judge: dependencies $(BUILT)
 	@$(call provide,ip,iproute2)
-	python3 -B Tests/Tools/doctor-judge.py --program '$(BUILT)' $(SETUPS)
+	python3 -B Tests/Promises/doctor-judge.py --program '$(BUILT)' $(SETUPS)
 
 http-clients: dependencies build
-	python3 Tests/Tools/http-clients.py
-	python3 Tests/Tools/front-ends.py
+	python3 Tests/Applications/http-clients.py
+	python3 Tests/Applications/front-ends.py
 
 check-deploy: dependencies build
-	python3 Tests/Tools/check-deploy.py
+	python3 Tests/Deployment/check-deploy.py
 
 pods: dependencies build
 	@$(call provide,busybox,busybox)
-	python3 Tests/Tools/pods.py
-	python3 -B Tests/Tools/cold-starts.py $(STARTS)
+	python3 Tests/Deployment/pods.py
+	python3 -B Tests/Deployment/cold-starts.py $(STARTS)
 
 kubernetes: dependencies build
 	@$(call require,containerd runc conntrack podman buildah debootstrap nft ip curl,containerd runc conntrack podman buildah debootstrap nftables iproute2 netavark curl)
-	python3 Tests/Tools/kubernetes.py $(KUBERNETES)
+	python3 Tests/Deployment/kubernetes.py $(KUBERNETES)
 
 pods-tls: dependencies build
-	python3 Tests/Tools/pods-tls.py
+	python3 Tests/Deployment/pods-tls.py
 
 hit-counter: dependencies build
-	python3 Tests/Tools/hit-counter.py
+	python3 Tests/Deployment/hit-counter.py
 
 sentinel-clients: dependencies build
-	python3 Tests/Tools/sentinel-clients.py
+	python3 Tests/Applications/sentinel-clients.py
 
 steady-libraries: dependencies $(BUILT)
 	@test -d /usr/share/nodejs/redis && $(call has,node) || $(call install,nodejs node-redis)
-	@python3 -B Tests/Tools/steady-libraries.py --program '$(BUILT)'
+	@python3 -B Tests/Applications/steady-libraries.py --program '$(BUILT)'
 
 job-queues: dependencies build
-	python3 Tests/Tools/job-queues.py
-	python3 -B Tests/Tools/queue-outages.py
-	python3 -B Tests/Tools/crowd.py
-	python3 Tests/Tools/cluster-applications.py
+	python3 Tests/Applications/job-queues.py
+	python3 -B Tests/Applications/queue-outages.py
+	python3 -B Tests/Benchmarks/crowd.py
+	python3 Tests/Applications/cluster-applications.py
 
 containers:
-	python3 Tests/Tools/containers.py
+	python3 Tests/Deployment/containers.py
 
 status-page: dependencies build
-	python3 Tests/Tools/status-page.py
+	python3 Tests/Applications/status-page.py
 
 browser: dependencies build
 	@$(call require,chromium,chromium)
-	python3 Tests/Tools/browser.py
-	python3 Tests/Tools/browser-upstash.py
-	python3 Tests/Tools/browser-outage.py
+	python3 Tests/Applications/browser.py
+	python3 Tests/Applications/browser-upstash.py
+	python3 Tests/Applications/browser-outage.py
 
 SETTINGS_PAGE = Sources/mastergate/Documentation.docc/AllSettings.md
 
@@ -319,10 +319,10 @@ settings-page: debug-program
 	.build/debug/mastergate config-reference >>$(SETTINGS_PAGE)
 
 guides: dependencies build
-	python3 Tests/Tools/guides.py $(GUIDES)
+	python3 Tests/Promises/guides.py $(GUIDES)
 
 conformance: dependencies build
-	python3 Tests/Tools/conformance.py $(CONFORMANCE)
+	python3 Tests/Applications/conformance.py $(CONFORMANCE)
 
 release-check:
 	$(MAKE) instructions

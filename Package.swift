@@ -145,7 +145,7 @@ let package = Package(
         .executableTarget(
             name: "benchmarks",
             dependencies: ["CMeasurement", "Gateway", "HTTP1", "Rendering", "Cluster", "Routing", "Cache", "Forwarding", "RESP", "Bytes"],
-            path: "Tests/Benchmarks", exclude: ["CMeasurement", "README.md", "instructions.json"], swiftSettings: hot),
+            path: "Tests/Benchmarks/HotPaths", swiftSettings: hot),
 
         tests("BytesTests", ["Bytes", "TestSupport"]),
         tests("RESPTests", ["RESP", "Bytes", "TestSupport"]),

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-sys.path.append(str(Path(__file__).resolve().parents[1] / "Promises"))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "Library"))
 
 from processes import Ports, Workspace
 from servers import Sentinel, Server

@@ -7,7 +7,7 @@ import subprocess
 import pytest
 import records
 
-FOLDERS = ["Sources/mastergate", "Tests/Tools", "docker", "k8s", ".github"]
+FOLDERS = ["Sources/mastergate", "Tests/Tools", "Tests/Deployment", "docker", "k8s", ".github"]
 
 
 @pytest.fixture

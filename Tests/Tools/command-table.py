@@ -6,8 +6,9 @@ newer servers publish are listed below, and are overruled by the server once it 
 
     python3 Tests/Tools/command-table.py > Sources/RESP/CommandTable+Generated.swift
 """
-import json, subprocess, sys, tempfile
+import json, os, subprocess, sys, tempfile
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 from backends import start_server
 
 LETTERS = {'write': 'w', 'readonly': 'r', 'denyoom': 'd', 'admin': 'a', 'pubsub': 'p', 'noscript': 'n', 'blocking': 'b',

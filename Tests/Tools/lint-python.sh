@@ -1,5 +1,5 @@
 #!/bin/sh
-# Checks every Python file that .ruff.toml does not exclude: rules and layout by ruff, and the types of those in Tests/Tools by mypy.
+# Checks every Python file that .ruff.toml does not exclude: rules and layout by ruff, and the types of the tools among them by mypy.
 #
 #   Tests/Tools/lint-python.sh            # says what is wrong
 #   Tests/Tools/lint-python.sh --fix      # first mends what ruff can mend
@@ -16,7 +16,7 @@ if [ ! -f "$tools/.complete" ]; then
     touch "$tools/.complete"
 fi
 export RUFF_NO_CACHE=true
-export MYPYPATH=Tests/Promises
+export MYPYPATH=Tests/Library:Tests/Promises:Tests/Applications:Tests/Deployment:Tests/Benchmarks
 
 if [ "${1:-}" = --fix ]; then
     "$tools/bin/ruff" check --fix-only --quiet
@@ -27,6 +27,9 @@ status=0
 "$tools/bin/ruff" check || status=1
 "$tools/bin/ruff" format --check || status=1
 # The older files have no annotations. They are read for what the newer ones import, and not judged.
-"$tools/bin/ruff" check --show-files Tests/Tools | grep -v -e '/test_[^/]*$' -e '/conftest\.py$' >"$tools/files"
+typed="Tests/Tools Tests/Applications Tests/Deployment Tests/Benchmarks Tests/Promises/*-*.py Tests/Promises/histories Tests/Promises/setups"
+typed="$typed Tests/Library/backends.py Tests/Library/conda_servers.py"
+# shellcheck disable=SC2086
+"$tools/bin/ruff" check --show-files $typed | grep -v -e '/test_[^/]*$' -e '/conftest\.py$' >"$tools/files"
 "$tools/bin/mypy" --strict --allow-untyped-calls --follow-imports=silent --scripts-are-modules --cache-dir="$tools/cache" "@$tools/files" || status=1
 exit $status

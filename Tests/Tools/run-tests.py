@@ -120,7 +120,7 @@ def python_jobs(build: Path) -> list[Job]:
         Job("Promises", ["pytest-3", "Tests/Promises", "-n", "auto", "--cells=quick", *program], "--junitxml", Kind.SOLITARY),
         Job("Compatibility", ["pytest-3", "Tests/Compatibility", *program], "--junitxml", Kind.WAITING),
         Job("KubernetesAPI", ["pytest-3", "Tests/KubernetesAPI", *program], "--junitxml", Kind.WAITING),
-        Job("HistoryChecker", ["pytest-3", "Tests/Tools/histories"], "--junitxml", Kind.COMPUTING),
+        Job("HistoryChecker", ["pytest-3", "Tests/Promises/histories"], "--junitxml", Kind.COMPUTING),
     ]
 
 

@@ -12,6 +12,8 @@ import sys
 import time
 from pathlib import Path
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
+
 import conda_servers
 
 ROOT = Path(__file__).resolve().parents[2]

@@ -1,5 +1,5 @@
 # What wakes somebody, and what is to be looked at in the morning. An installation is a `job` in a `namespace`: every sum keeps both.
-# `make check-deploy` runs Tests/Tools/alert-tests.yaml on the groups in `spec`, and a test holds that every metric named here and in the
+# `make check-deploy` runs Tests/Deployment/alert-tests.yaml on the groups in `spec`, and a test holds that every metric named here and in the
 # dashboard exists.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule

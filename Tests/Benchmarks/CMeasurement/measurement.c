@@ -6,7 +6,7 @@
 
 static _Thread_local uint64_t allocation_count;
 
-// Tests/Tools/allocations.c counts elsewhere.
+// Tests/Benchmarks/allocations.c counts elsewhere.
 #ifndef COUNT_ALLOCATION
 #define COUNT_ALLOCATION() allocation_count++
 #endif
