@@ -18,7 +18,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
 from backends import start_server
 from blocking_redis import Redis
 from browser import DevTools
-from soak import ROOT, free_ports, start, wait
+from programs import ROOT, free_ports, start
+from waiting import wait
 
 GUIDE = Path(ROOT) / "Sources/mastergate/Documentation.docc/Browsers.md"
 OUTAGE_SECONDS = 60

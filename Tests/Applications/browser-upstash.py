@@ -17,8 +17,9 @@ import argparse, http.server, json, os, shutil, subprocess, sys, tempfile, threa
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 from backends import start_server
 from browser import FAILURES, DevTools, fail
-from loopback import wait_for
-from soak import ROOT, Redis, free_ports, start
+from waiting import wait_for
+from blocking_redis import Redis
+from programs import ROOT, free_ports, start
 
 TOKEN = 'a-token'
 PATHS = ('/', '/pipeline', '/multi-exec', '/subscribe/%s', '/psubscribe/%s*')

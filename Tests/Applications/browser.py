@@ -18,7 +18,9 @@ answers as scripts (JSONP). It fails when
 import argparse, base64, json, os, re, shutil, socket, struct, subprocess, sys, tempfile, threading, time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 from backends import start_server
-from soak import ROOT, Redis, free_ports, start, wait
+from blocking_redis import Redis
+from programs import ROOT, free_ports, start
+from waiting import wait
 
 FAILURES = []
 STRANGER = 'evil.example'

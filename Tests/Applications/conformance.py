@@ -22,6 +22,7 @@ import argparse, contextlib, glob, os, re, shutil, signal, socket, subprocess, s
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 import backends
+from programs import free_port
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 CACHE = os.path.join(ROOT, '.build', 'conformance')
@@ -132,12 +133,6 @@ def unpack(archive, folder, server):
             if installed and not os.path.lexists(place):
                 os.symlink(installed, place)
     return source
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind(('127.0.0.1', 0))
-        return probe.getsockname()[1]
 
 
 def suite_ports():

@@ -8,7 +8,8 @@ import base64, http.client, json, os, shutil, socket, subprocess, sys, tempfile,
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 from backends import start_server
-from loopback import free_port, wait_for
+from programs import free_port
+from waiting import wait_for
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PROGRAM = os.environ.get('MASTERGATE', os.path.join(ROOT, '.build', 'release', 'mastergate'))

@@ -10,18 +10,13 @@ import asyncio, json, os, shutil, socket, subprocess, sys, tempfile, time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 from backends import start_server
-from loopback import free_port, wait_for
+from environments import libraries
+from programs import free_port
+from waiting import wait_for
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-PACKAGES = os.path.join(ROOT, '.build', 'http-clients')
 NAMES = ['requests', 'websockets', 'msgpack', 'upstash-redis', 'h11', 'httpx[http2]']
 TOKEN, READ_ONLY_TOKEN = 'a token', 'another'
-
-
-def install():
-    if not all(os.path.isdir(os.path.join(PACKAGES, name)) for name in ('upstash_redis', 'h2')):
-        subprocess.run([sys.executable, '-m', 'pip', 'install', '-q', '--upgrade', '--target', PACKAGES] + NAMES, check=True)
-    sys.path.insert(0, PACKAGES)
 
 
 def expect(name, found, wanted):
@@ -150,7 +145,7 @@ def with_h11(port):
 
 
 def main():
-    install()
+    sys.path.insert(0, libraries('http-clients', *NAMES))
     folder = tempfile.mkdtemp(prefix='mastergate-clients')
     program = os.environ.get('MASTERGATE', os.path.join(ROOT, '.build', 'release', 'mastergate'))
     redis_port, open_port, token_port = start_server(folder).port, free_port(), free_port()

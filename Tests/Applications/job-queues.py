@@ -20,14 +20,16 @@ out where it is not installed. It fails when
 What is enqueued within a second before the kill could be lost with the master, which replicates after it has answered: nothing is then.
 It ends with 1 on such a fault, with 2 when it could not run.
 """
-import argparse, atexit, collections, os, shutil, signal, socket, subprocess, sys, tempfile, threading, time, urllib.request, venv
+import argparse, atexit, collections, os, shutil, signal, socket, subprocess, sys, tempfile, threading, time, urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
-from loopback import wait_for
+import environments
 from backends import SentinelGroup
-from soak import ROOT, Redis, free_ports, start, wait
+from blocking_redis import Redis
+from programs import ROOT, free_ports, start
+from waiting import wait, wait_for
 
-VENV = os.path.join(ROOT, '.build', 'job-queues')
+VENV = str(environments.FOLDER / 'job-queues')
 PACKAGES = ['rq', 'celery[redis]', 'huey', 'dramatiq[redis]', 'bullmq', 'channels-redis', 'django', 'django-redis', 'django-cacheops']
 PATIENCE = 30.0
 # Seconds from a job's being enqueued to its being done, when queues work beside a Mastergate that somebody else ends.
@@ -392,11 +394,7 @@ def become(options, names, folder):
 
 
 def install():
-    mark = os.path.join(VENV, 'has ' + ' '.join(PACKAGES))
-    if not os.path.exists(mark):
-        venv.create(VENV, with_pip=True, clear=True)
-        subprocess.run([VENV + '/bin/pip', 'install', '-q'] + PACKAGES, check=True)
-        open(mark, 'w').close()
+    environments.environment('job-queues', *PACKAGES)
 
 
 def move_and_kill(options, names, folder):

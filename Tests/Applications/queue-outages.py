@@ -22,10 +22,11 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
 
-import soak
+import programs
 from backends import SentinelGroup, start_server
-from loopback import free_port, wait_for
+from programs import free_port
 from servers import Server
+from waiting import wait, wait_for
 
 job_queues = importlib.import_module("job-queues")
 HOLD_SECONDS = 4
@@ -48,7 +49,7 @@ class Trial:
         port: int = free_port()
         flags = ["--listen", f"127.0.0.1:{port}", "--http", "off", "--admin", "off", "--failover-connections", "direct"]
         with (folder / "mastergate.log").open("wb") as log:
-            soak.start([program, "run", *source, *flags], log)
+            programs.start([program, "run", *source, *flags], log)
         wait_for(port, folder)
         for side in ("proxied", "direct"):
             (folder / side).mkdir()
@@ -111,14 +112,14 @@ def master_that_hangs_and_dies(program: str, names: list[str], folder: Path) -> 
         cluster.servers[former].process.freeze()
         time.sleep(0.5)
         cluster.servers[former].kill()
-        soak.wait("another master", lambda: cluster.master() != former)
+        wait("another master", lambda: cluster.master() != former)
 
     return trial.run("a master that hangs and dies", hang_and_die, is_busy=True)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--program", default=os.path.join(soak.ROOT, ".build/release/mastergate"))
+    parser.add_argument("--program", default=os.path.join(programs.ROOT, ".build/release/mastergate"))
     parser.add_argument("--only", default=",".join(job_queues.QUEUES), metavar="QUEUE,...")
     options = parser.parse_args()
     names = [name for name in options.only.split(",") if name != "sidekiq" or shutil.which(name)]
@@ -127,7 +128,7 @@ def main() -> None:
     for scenario in (restart_of_a_server, master_that_hangs_and_dies, long_outage):
         with tempfile.TemporaryDirectory(prefix="mastergate-outage-", ignore_cleanup_errors=True) as folder:
             faults += scenario(options.program, names, Path(folder))
-            soak.end_all()
+            programs.end_all()
     print(f"{faults} faults" if faults else "no worker exits that lives without Mastergate")
     sys.exit(1 if faults else 0)
 

@@ -6,13 +6,15 @@
 redis-py's Sentinel class, a Celery worker with a broker of sentinel://, Sidekiq and node-redis's createSentinel where they can be had, and
 redis-cli, before and after a failover. The packages come from PyPI and npm into folders below .build.
 """
-import argparse, os, shutil, subprocess, sys, tempfile, time, venv
+import argparse, os, shutil, subprocess, sys, tempfile, time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 from backends import SentinelGroup
-from soak import ROOT, Redis, free_ports, start, wait
+from blocking_redis import Redis
+from environments import environment
+from programs import ROOT, free_ports, start
+from waiting import wait
 
-VENV = os.path.join(ROOT, '.build', 'sentinel-clients')
 MASTERGATE = os.environ.get('MASTERGATE', os.path.join(ROOT, '.build', 'release', 'mastergate'))
 
 CELERY = """
@@ -49,18 +51,14 @@ sentinel.destroy()
 
 
 def python_programs():
-    python = os.path.join(VENV, 'bin', 'python')
-    if not os.path.exists(python):
-        venv.create(VENV, with_pip=True)
-        subprocess.run([python, '-m', 'pip', 'install', '-q', 'redis', 'celery[redis]'], check=True)
-    return python
+    return str(environment('sentinel-clients', 'redis', 'celery[redis]') / 'bin/python')
 
 
 def node_folder():
     """A folder with node-redis; None where npm or its registry is not there."""
     if not shutil.which('npm'):
         return None
-    folder = os.path.join(VENV, 'node')
+    folder = os.path.join(ROOT, '.build', 'sentinel-clients', 'node')
     if not os.path.exists(os.path.join(folder, 'node_modules', 'redis')):
         os.makedirs(folder, exist_ok=True)
         if subprocess.run(['npm', 'install', '--silent', '--no-fund', '--no-audit', 'redis'], cwd=folder).returncode:

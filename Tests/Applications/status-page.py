@@ -16,7 +16,9 @@ Chromium takes pictures of the page each time, wide, narrow and dark; look at th
 import argparse, os, re, shutil, subprocess, sys, tempfile, threading, time, urllib.request
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 from backends import SentinelGroup
-from soak import ROOT, Redis, free_ports, start, wait
+from blocking_redis import Redis
+from programs import ROOT, free_ports, start
+from waiting import wait
 
 SIZES = {'wide': (1280, 2200, False), 'narrow': (390, 3200, False), 'dark': (1280, 2200, True)}
 FAILURES = []

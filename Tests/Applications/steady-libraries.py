@@ -17,15 +17,16 @@ import sys
 import tempfile
 import threading
 import time
-import venv
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
 
-import soak
+import programs
 from backends import SentinelGroup
 from blocking_redis import Redis
-from loopback import free_port, wait_for
+from environments import environment
+from programs import free_port
+from waiting import wait, wait_for
 
 GLIDE = "valkey-glide==2.6.2"
 HOST = "127.0.0.1"
@@ -82,15 +83,6 @@ asyncio.run(main(*sys.argv[1:]))
 """
 
 
-def python_with_glide() -> Path:
-    folder = Path(soak.ROOT) / ".build/steady-libraries" / GLIDE
-    if not (folder / "complete").exists():
-        venv.create(folder, with_pip=True, clear=True)
-        subprocess.run([folder / "bin/pip", "install", "-q", GLIDE], check=True)
-        (folder / "complete").touch()
-    return folder / "bin/python"
-
-
 class Library:
     """A running program, and what it has reported. Its name is also its key."""
 
@@ -102,7 +94,7 @@ class Library:
         self.prompt_call_at = 0.0
         environment = os.environ | {"NODE_PATH": "/usr/share/nodejs"}
         self.process = subprocess.Popen([*command, str(port), name], stdout=subprocess.PIPE, text=True, env=environment)
-        soak.PROCESSES.append(self.process)
+        programs.PROCESSES.append(self.process)
         threading.Thread(target=self.read_reports, daemon=True).start()
 
     def read_reports(self) -> None:
@@ -119,7 +111,7 @@ class Library:
                 self.prompt_call_at = time.monotonic() - int(milliseconds) / 1000
 
     def await_catching_up(self, served_at: float, seconds: float = CATCHING_UP_SECONDS_MAX) -> None:
-        soak.wait(f"{self.name} to catch up", lambda: self.prompt_call_at > served_at, seconds)
+        wait(f"{self.name} to catch up", lambda: self.prompt_call_at > served_at, seconds)
 
 
 def stored_numbers(port: int, library: Library) -> collections.Counter[int]:
@@ -139,11 +131,11 @@ def check_planned_failover(program: str, admin: str, port: int, libraries: list[
 
 
 def check_crash(group: SentinelGroup, port: int, libraries: list[Library]) -> None:
-    soak.wait("the replicas to follow", group.is_in_sync)
+    wait("the replicas to follow", group.is_in_sync)
     master = group.servers[group.master()].process.child
     master.kill()
     master.wait(30)
-    soak.wait("the next master", lambda: Redis(port).command("SET", "calm", 1) == "OK")
+    wait("the next master", lambda: Redis(port).command("SET", "calm", 1) == "OK")
     served_at = time.monotonic()
     for library in libraries:
         library.await_catching_up(served_at)
@@ -156,22 +148,25 @@ def check_crash(group: SentinelGroup, port: int, libraries: list[Library]) -> No
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--program", default=os.path.join(soak.ROOT, ".build/release/mastergate"))
+    parser.add_argument("--program", default=os.path.join(programs.ROOT, ".build/release/mastergate"))
     program = parser.parse_args().program
-    commands = {"node-redis": ["node", "-e", NODE_REDIS], "valkey-glide": [str(python_with_glide()), "-c", VALKEY_GLIDE]}
+    commands = {
+        "node-redis": ["node", "-e", NODE_REDIS],
+        "valkey-glide": [str(environment("steady-libraries", GLIDE) / "bin/python"), "-c", VALKEY_GLIDE],
+    }
     with tempfile.TemporaryDirectory(prefix="mastergate-steady-", ignore_cleanup_errors=True) as folder:
         group = SentinelGroup(folder, DOWN_AFTER_MILLISECONDS)
         port, admin = free_port(), f"{HOST}:{free_port()}"
         sentinels = ",".join(f"{HOST}:{sentinel}" for sentinel in group.sentinels)
-        soak.start([program, "run", "--sentinel", sentinels, "--listen", f"{HOST}:{port}", "--http", "off", "--admin", admin], subprocess.DEVNULL)
+        programs.start([program, "run", "--sentinel", sentinels, "--listen", f"{HOST}:{port}", "--http", "off", "--admin", admin], subprocess.DEVNULL)
         wait_for(port)
-        soak.wait("the replicas to follow", group.is_in_sync)
+        wait("the replicas to follow", group.is_in_sync)
         libraries = [Library(name, command, port) for name, command in commands.items()]
         for library in libraries:
             library.await_catching_up(time.monotonic() + 1, seconds=30)
         check_planned_failover(program, admin, port, libraries)
         check_crash(group, port, libraries)
-        soak.end_all()
+        programs.end_all()
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ import argparse, contextlib, os, socket, struct, sys, tempfile, time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 import turns
-from loopback import free_port
+from programs import free_port
 
 CACHE = ' --cache-keys key*'
 # The name, the measure, and further flags.

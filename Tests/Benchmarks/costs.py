@@ -23,7 +23,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
 
 import turns
 from backends import start_server
-from loopback import free_port
+from programs import free_port
 
 ROOT = Path(__file__).resolve().parents[2]
 PORTS = " --listen 127.0.0.1:{port} --http 127.0.0.1:{http} --admin off --threads 1"

@@ -21,10 +21,11 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
 
-import soak
+import programs
 from backends import SentinelGroup
 from blocking_redis import Redis
-from loopback import free_port, wait_for
+from programs import free_port
+from waiting import wait, wait_for
 
 OPEN_FILES = 20_000
 PATIENCE_SECONDS = 30
@@ -58,7 +59,7 @@ def measure(program: str, kind: str, count: int, folder: Path) -> bool:
     admin = f"127.0.0.1:{free_port()}"
     flags = ["--sentinel", ",".join(f"127.0.0.1:{each}" for each in cluster.sentinels), "--listen", f"127.0.0.1:{port}", "--admin", admin]
     with (folder / "mastergate.log").open("wb") as log:
-        process: int = soak.start(["prlimit", f"--nofile={OPEN_FILES}", program, "run", *flags, "--http", "off"], log).pid
+        process: int = programs.start(["prlimit", f"--nofile={OPEN_FILES}", program, "run", *flags, "--http", "off"], log).pid
     wait_for(port, folder)
     sender = Redis(port)
     sender.command("PING")
@@ -72,8 +73,8 @@ def measure(program: str, kind: str, count: int, folder: Path) -> bool:
         master = Redis(cluster.master())
         return bool(master.command("PUBSUB", "NUMSUB", "news")[1] == count or f"{field}:{count}\r" in master.command("INFO", "clients"))
 
-    soak.wait(f"{count} {kind}", are_there)
-    soak.wait("the replicas", cluster.is_in_sync)
+    wait(f"{count} {kind}", are_there)
+    wait("the replicas", cluster.is_in_sync)
     cpu_before, began = cpu_seconds(process), time.monotonic()
     subprocess.run([program, "failover", "--admin", admin], capture_output=True, check=True)
     sender.command(*(["PUBLISH", "news", "awaited"] if kind == "subscribers" else ["RPUSH", "jobs", *["awaited"] * count]))
@@ -87,7 +88,7 @@ def measure(program: str, kind: str, count: int, folder: Path) -> bool:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--program", default=os.path.join(soak.ROOT, ".build/release/mastergate"))
+    parser.add_argument("--program", default=os.path.join(programs.ROOT, ".build/release/mastergate"))
     parser.add_argument("--counts", default="900,9000", metavar="COUNT,...")
     options = parser.parse_args()
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
@@ -97,7 +98,7 @@ def main() -> None:
         for count in map(int, options.counts.split(",")):
             with tempfile.TemporaryDirectory(prefix="mastergate-crowd-", ignore_cleanup_errors=True) as folder:
                 results.append(measure(options.program, kind, count, Path(folder)))
-                soak.end_all()
+                programs.end_all()
     sys.exit(0 if all(results) else 1)
 
 

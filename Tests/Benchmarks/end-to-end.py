@@ -11,6 +11,9 @@ commands are the steadiest figure of a shared machine. System calls are counted 
 """
 import argparse, collections, csv, datetime, os, platform, re, resource, shutil, signal, socket, statistics, subprocess, sys, tempfile, time
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
+from programs import free_port
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 HOST = '127.0.0.1'
 TICKS_PER_SECOND = os.sysconf('SC_CLK_TCK')
@@ -76,12 +79,6 @@ class Peer:
                     self.process.wait(seconds)
                 except subprocess.TimeoutExpired:
                     pass
-
-
-def free_port():
-    with socket.socket() as probe:
-        probe.bind((HOST, 0))
-        return probe.getsockname()[1]
 
 
 def write(folder, name, text):

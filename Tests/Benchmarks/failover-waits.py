@@ -25,11 +25,9 @@ import socket
 import statistics
 import subprocess
 import sys
-import sysconfig
 import tempfile
 import threading
 import time
-import venv
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -37,10 +35,12 @@ from typing import Any, NamedTuple
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
 
-import soak
+import programs
 from backends import SentinelGroup, start_cluster
 from blocking_redis import Redis
-from loopback import free_port, wait_for
+from environments import libraries
+from programs import free_port
+from waiting import wait, wait_for
 
 PACKAGE = "redis==7.1.0"
 HOST = "127.0.0.1"
@@ -73,16 +73,6 @@ FAULTS = {
     "cluster": Fault("SIGKILL in a cluster", signal.SIGKILL, is_cluster=True),
     "busy": Fault("SIGKILL: a connection with 10,000 commands a second catches up after a further", signal.SIGKILL, has_busy_client=True),
 }
-
-
-def load_library() -> Any:
-    folder = Path(soak.ROOT) / ".build/failover-waits" / PACKAGE
-    if not (folder / "complete").exists():
-        venv.create(folder, with_pip=True, clear=True)
-        subprocess.run([folder / "bin/pip", "install", "-q", PACKAGE], check=True)
-        (folder / "complete").touch()
-    sys.path.insert(0, sysconfig.get_path("purelib", "venv", {"base": str(folder)}))
-    return importlib.import_module("redis")
 
 
 class Servers:
@@ -169,7 +159,7 @@ class BusyWriter:
                 self.answered_at = now
 
     def seconds_to_catch_up(self, served_at: float) -> float:
-        soak.wait("the busy client to catch up", lambda: self.answered_at > max(served_at, self.lagged_at) + 1, 60)
+        wait("the busy client to catch up", lambda: self.answered_at > max(served_at, self.lagged_at) + 1, 60)
         self.connection.close()
         return max(0, self.lagged_at - served_at)
 
@@ -183,7 +173,7 @@ def measure(library: Any, program: str, fault: Fault, leader: str, folder: Path)
     port, admin = free_port(), f"{HOST}:{free_port()}"
     source = ["--cluster" if fault.is_cluster else "--sentinel", ",".join(f"{HOST}:{decider}" for decider in servers.deciders)]
     flags = ["--listen", f"{HOST}:{port}", "--http", "off", "--admin", admin, "--failover-leader", leader]
-    soak.start([program, "run", *source, *flags], subprocess.DEVNULL)
+    programs.start([program, "run", *source, *flags], subprocess.DEVNULL)
     wait_for(port)
     # The writer repeats by itself, without the library's pauses.
     at_once = importlib.import_module("redis.retry").Retry(importlib.import_module("redis.backoff").NoBackoff(), 0)
@@ -207,7 +197,7 @@ def measure(library: Any, program: str, fault: Fault, leader: str, folder: Path)
     else:
         subprocess.run([program, "failover", "--admin", admin], check=True, capture_output=True, timeout=40)
     ended = time.monotonic() + 0.1
-    soak.wait("the next write", lambda: all(writer.acknowledged_at > ended for writer in writers), fault.timeout_milliseconds / 1000 + 30)
+    wait("the next write", lambda: all(writer.acknowledged_at > ended for writer in writers), fault.timeout_milliseconds / 1000 + 30)
     for writer in writers:
         writer.goes_on = False
         writer.join(5)
@@ -215,19 +205,20 @@ def measure(library: Any, program: str, fault: Fault, leader: str, folder: Path)
         seconds = [busy.seconds_to_catch_up(writers[0].longest_wait_ended_at), math.nan]
     else:
         seconds = [writer.longest_seconds for writer in writers] + ([] if leader == "redis" else [servers.time_return()])
-    soak.end_all()
+    programs.end_all()
     return seconds
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--program", default=os.path.join(soak.ROOT, ".build/release/mastergate"))
+    parser.add_argument("--program", default=os.path.join(programs.ROOT, ".build/release/mastergate"))
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--only", default=",".join(FAULTS), metavar="FAULT,...", help="of %(default)s")
     options = parser.parse_args()
     if unknown := set(options.only.split(",")) - set(FAULTS):
         parser.error(f"no such fault: {', '.join(sorted(unknown))}")
-    library = load_library()
+    sys.path.insert(0, libraries("failover-waits", PACKAGE))
+    library = importlib.import_module("redis")
     print("| the client's longest wait | redis-py alone | `failover.leader: redis` | `mastergate` | a returned master follows after |")
     print("|---|--:|--:|--:|--:|")
     for fault in (FAULTS[name] for name in options.only.split(",")):

@@ -20,7 +20,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
 
 import turns
 from backends import start_server
-from loopback import free_port
+from programs import free_port
 
 ROOT = Path(__file__).resolve().parents[2]
 PASSWORD = "a-long-password"

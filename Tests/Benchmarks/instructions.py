@@ -27,7 +27,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
 
 import backends
 import turns
-from loopback import free_port
+from programs import free_port
 
 ROOT = Path(__file__).resolve().parents[2]
 RECORD = ROOT / "Tests/Benchmarks/instructions.json"

@@ -13,7 +13,7 @@ import argparse, collections, contextlib, os, resource, shlex, socket, statistic
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 from backends import start_server
-from loopback import free_port
+from programs import free_port
 
 Measure = collections.namedtuple('Measure', 'request clients depth ending', defaults=(50, 1, 'keep'))
 VALUE = 'v' * 64

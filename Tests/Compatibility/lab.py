@@ -7,8 +7,6 @@ import os
 import socket
 import sys
 import tempfile
-import time
-from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -17,21 +15,13 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "Library"))
 
 from processes import Ports, Workspace
 from servers import Sentinel, Server
+from waiting import waiter
 
 # Only a failure waits this long. A sentinel that was kept from the CPU for 2 s does nothing for 30 s.
 PATIENCE = 120
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("MASTERGATE_")}
 PORTS = Ports()
-
-
-def wait(what: str, condition: Callable[[], object]) -> None:
-    deadline = time.monotonic() + PATIENCE
-    while time.monotonic() < deadline:
-        with contextlib.suppress(ConnectionError):
-            if condition():
-                return
-        time.sleep(0.1)
-    raise AssertionError(f"waited {PATIENCE} s in vain for {what}")
+wait = waiter(PATIENCE, (ConnectionError,))
 
 
 def connect(port: int) -> socket.socket:

@@ -8,7 +8,10 @@ brings, upgraded and removed while clients are served, installed again and purge
 process 1 of a Debian of its own. Redis and a sentinel are this machine's. Everything runs in namespaces: the usual ports are
 free there, and no process outlives this program.
 """
-import ctypes, glob, os, re, shutil, socket, subprocess, sys, tempfile, threading, time, urllib.request
+import ctypes, glob, os, re, shutil, socket, subprocess, sys, tempfile, threading, urllib.request
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
+from waiting import waiter
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
@@ -105,16 +108,7 @@ def start_mastergate():
     return process
 
 
-def wait(what, condition, seconds=20.0):
-    deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
-        try:
-            if condition():
-                return
-        except OSError:
-            pass
-        time.sleep(0.05)
-    raise AssertionError('waited %d s in vain for %s' % (seconds, what))
+wait = waiter(20, (OSError,))
 
 
 def archive_alone(folder):

@@ -8,10 +8,12 @@ kustomize (of kubectl) for each overlay as a whole, and helm for the chart with 
 kubernetes-validate --strict, checkov and the rules below; promtool for alert rules and their tests,
 `mastergate check-config` for the configuration in the ConfigMap, systemd-analyze for the units.
 """
-import glob, os, re, shutil, subprocess, sys, tempfile, venv
+import glob, os, re, shutil, subprocess, sys, tempfile
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
+from environments import environment
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-TOOLS = os.path.join(ROOT, '.build', 'check-deploy', 'bin')
 MASTERGATE = os.environ.get('MASTERGATE') or os.path.join(ROOT, '.build', 'release', 'mastergate')
 # The chart's program, from PATH or conda-forge.
 HELM = os.path.join(ROOT, '.build', 'check-deploy-helm', 'bin', 'helm')
@@ -19,7 +21,7 @@ CHART = os.path.join(ROOT, 'k8s', 'helm', 'mastergate')
 # The newest, and the oldest of which there is a schema.
 KUBERNETES = ['1.33', '1.25']
 # The schemas of 1.20 are in an earlier version of the validator, which gets a folder of its own.
-OLD_VALIDATOR, OLD_FOLDER = 'kubernetes-validate==1.24.1', os.path.join(ROOT, '.build', 'check-deploy', 'old')
+OLD_VALIDATOR = 'kubernetes-validate==1.24.1'
 SECURITY_MAX = 1.5  # systemd's measure of exposure, 0 to 10
 OVERLAYS = ['k8s/overlays/demo', 'k8s/overlays/production', 'k8s/cluster', 'k8s/overlays/cluster-client', 'k8s/rules', 'k8s/gateway']
 # Built once more with all the components that they name in comments.
@@ -79,7 +81,7 @@ def report(what, problems):
 
 
 def tool(name):
-    return os.path.join(TOOLS, name)
+    return str(environment('check-deploy', *PACKAGES) / 'bin' / name)
 
 
 def relative(paths):
@@ -252,8 +254,8 @@ def check_oldest(overlay, path, folder):
     with open(os.path.join(place, 'kustomization.yaml'), 'w') as file:
         file.write('resources: [all.yaml]\ncomponents: [%s]\n' % os.path.relpath(os.path.join(folder, 'k8s', 'components', 'beta-apis'), place))
     if old := built(name, folder):
-        result = subprocess.run([os.path.join(OLD_FOLDER, 'bin', 'kubernetes-validate'), '--strict', '-k', '1.20', old],
-                                env=dict(os.environ, PYTHONPATH=OLD_FOLDER, PYTHONWARNINGS='ignore'), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        result = subprocess.run([environment('old-validator', OLD_VALIDATOR) / 'bin/kubernetes-validate', '--strict', '-k', '1.20', old],
+                                env=dict(os.environ, PYTHONWARNINGS='ignore'), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         report('kubernetes-validate --strict %s (Kubernetes 1.20)' % name, [line for line in result.stdout.splitlines() if not line.startswith('INFO')])
 
 
@@ -368,22 +370,6 @@ def check_units():
         shutil.rmtree(folder)
 
 
-def install():
-    """The tools of PyPI, into a virtual environment below .build; again when a version has changed."""
-    stamp = os.path.join(TOOLS, '..', 'packages')
-    wanted = '\n'.join(PACKAGES + [OLD_VALIDATOR])
-    if os.path.exists(stamp):
-        with open(stamp) as file:
-            if file.read() == wanted:
-                return
-    print('installing from PyPI: ' + ', '.join(PACKAGES), flush=True)
-    venv.create(os.path.dirname(TOOLS), with_pip=True, clear=True, symlinks=True)
-    subprocess.run([tool('pip'), 'install', '-q', '--disable-pip-version-check'] + PACKAGES, check=True)
-    subprocess.run([tool('pip'), 'install', '-q', '--disable-pip-version-check', '--target', OLD_FOLDER, OLD_VALIDATOR], check=True)
-    with open(stamp, 'w') as file:
-        file.write(wanted)
-
-
 def install_helm():
     """Into a folder of its own below .build, where PATH has none."""
     global HELM
@@ -402,7 +388,6 @@ def main():
         sys.exit('not installed: %s; on Debian: apt-get install shellcheck prometheus systemd' % ', '.join(missing))
     if not shutil.which('helm') and not shutil.which('micromamba'):
         sys.exit('not installed: helm (https://helm.sh/docs/intro/install) or micromamba, which brings it')
-    install()
     install_helm()
     check_files()
     check_compose()

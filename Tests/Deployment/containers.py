@@ -10,13 +10,16 @@ conda-forge's Redis in the manifests' version (by micromamba) for redis:…, and
 
     apt-get install podman buildah runc debootstrap netavark aardvark-dns iptables redis-tools
 """
-import argparse, atexit, glob, http.client, json, os, shutil, socket, subprocess, sys, tempfile, threading, time, traceback, venv
+import argparse, atexit, glob, http.client, json, os, shutil, socket, subprocess, sys, tempfile, threading, time, traceback
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
+import environments
+from waiting import waiter
 import findings, image_contents
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PLACE = os.path.join(ROOT, '.build', 'containers')
-COMPOSE = os.path.join(PLACE, 'compose', 'bin', 'podman-compose')
+COMPOSE = str(environments.FOLDER / 'compose/bin/podman-compose')
 DEBIAN, REDIS, SWIFT, SYSTEMD, IMAGE = ('localhost/' + name for name in ('debian:bookworm-slim', 'redis:' + image_contents.redis_tag(), 'swift:bookworm', 'systemd:bookworm', 'mastergate:latest'))
 RESP_PORT, HTTP_PORT, ADMIN_PORT, SUBNET = 16379, 17379, 19379, '172.30.80'
 # The size includes 12 MB of symbols, which resolve the backtrace of a crash.
@@ -50,9 +53,7 @@ def settings():
     os.environ.update(CONTAINERS_CONF=PLACE + '/containers.conf', CONTAINERS_STORAGE_CONF=PLACE + '/storage.conf', REDIS_IMAGE=REDIS,
                       MASTERGATE_IMAGE=IMAGE, RESP_PORT=str(RESP_PORT), HTTP_PORT=str(HTTP_PORT), SUBNET=SUBNET,
                       CLUSTER_RESP_PORT=str(RESP_PORT), CLUSTER_HTTP_PORT=str(HTTP_PORT), ADMIN_PORT=str(ADMIN_PORT), CLUSTER_ADMIN_PORT=str(ADMIN_PORT))
-    if not os.path.exists(COMPOSE):
-        venv.create(os.path.join(PLACE, 'compose'), with_pip=True, symlinks=True)
-        run(os.path.join(PLACE, 'compose', 'bin', 'pip'), 'install', '-q', '--disable-pip-version-check', 'podman-compose==1.6.0')
+    environments.environment('compose', 'podman-compose==1.6.0')
 
 
 def has_image(name):
@@ -196,16 +197,7 @@ def redis_cli(*words):
     return subprocess.run(['redis-cli', '-p', str(RESP_PORT), *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout.strip()
 
 
-def wait(what, condition, seconds=60.0):
-    deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
-        try:
-            if condition():
-                return
-        except (OSError, AssertionError, ValueError, KeyError, IndexError, http.client.HTTPException):
-            pass
-        time.sleep(0.1)
-    raise AssertionError('waited %d s in vain for %s' % (seconds, what))
+wait = waiter(60, (OSError, AssertionError, ValueError, KeyError, IndexError, http.client.HTTPException))
 
 
 class Users(threading.Thread):

@@ -10,13 +10,13 @@ First: hits behind Mastergate, while the master is killed with SIGKILL. Then: a 
 the Job, and Mastergate in front of it; a master is killed and comes back with a new address; then all six come back with new
 addresses at once.
 """
-import http.client, os, signal, subprocess, sys, threading, time, venv
+import http.client, os, signal, subprocess, sys, threading, time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import pods
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
+import environments, pods
 
 CLUSTER = os.path.join(pods.ROOT, 'k8s', 'cluster')
-VENV = os.path.join(pods.ROOT, '.build', 'hit-counter')
+VENV = str(environments.FOLDER / 'hit-counter')
 
 
 class Counter:
@@ -225,10 +225,7 @@ def stop_without_votes(master, nodes, counter, began):
 
 def install():
     """The application's requirements, from PyPI, once."""
-    if not os.path.exists(os.path.join(VENV, 'bin', 'gunicorn')):
-        venv.create(VENV, with_pip=True, symlinks=True)
-        subprocess.run([os.path.join(VENV, 'bin', 'pip'), 'install', '-q', '--disable-pip-version-check',
-                        '-r', os.path.join(CLUSTER, 'hit-counter', 'requirements.txt')], check=True)
+    environments.environment('hit-counter', '-r', os.path.join(CLUSTER, 'hit-counter', 'requirements.txt'))
 
 
 def scenarios(cluster):

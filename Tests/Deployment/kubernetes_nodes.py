@@ -7,6 +7,9 @@ The programs are conda-forge's, which `micromamba` puts into PROGRAMS, and Debia
 """
 import json, os, shutil, signal, subprocess, sys, time
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
+from waiting import waiter
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PROGRAMS = os.path.join(ROOT, '.build', 'kubernetes')
 PACKAGES = ['kubernetes-server', 'kubernetes-node', 'kubernetes-client', 'kubernetes-helm', 'etcd', 'coredns', 'cni-plugins']
@@ -21,13 +24,7 @@ def run(*words, **options):
     return result.stdout
 
 
-def wait(what, condition, seconds=90):
-    deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
-        if found := condition():
-            return found
-        time.sleep(0.2)
-    raise AssertionError('waited %d s in vain for %s' % (seconds, what))
+wait = waiter(90)
 
 
 def install_programs():

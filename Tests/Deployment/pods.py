@@ -13,6 +13,7 @@ import argparse, contextlib, os, re, shutil, signal, socket, struct, subprocess,
 
 FOLDER = os.path.dirname(os.path.realpath(__file__))
 sys.path[:0] = [FOLDER, os.path.join(FOLDER, '..', 'Library')]
+from waiting import waiter
 import exhaustion
 from blocking_redis import Redis
 
@@ -292,17 +293,7 @@ class Writer(threading.Thread):
         return self
 
 
-def wait(what, condition, seconds=60.0):
-    deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
-        try:
-            result = condition()
-            if result:
-                return result
-        except (OSError, TypeError, KeyError, AttributeError):
-            pass
-        time.sleep(0.1)
-    raise AssertionError('waited %d s in vain for %s' % (seconds, what))
+wait = waiter(60, (OSError, TypeError, KeyError, AttributeError))
 
 
 def check_probes(cluster):

@@ -22,6 +22,8 @@ import argparse, atexit, base64, itertools, json, os, random, re, shutil, socket
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 import backends
+from programs import free_port
+from waiting import wait_for
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PROCESSES = []
@@ -67,28 +69,11 @@ def cannot(why):
     sys.exit(2)
 
 
-def free_port():
-    with socket.socket() as s:
-        s.bind(('127.0.0.1', 0))
-        return s.getsockname()[1]
-
-
 def start(words, name):
     with open(os.path.join(FOLDER, name), 'wb') as log:
         process = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd=FOLDER)
     PROCESSES.append(process)
     return process
-
-
-def wait_for(port, seconds=15):
-    end = time.time() + seconds
-    while time.time() < end:
-        try:
-            socket.create_connection(('127.0.0.1', port), 1).close()
-            return
-        except OSError:
-            time.sleep(0.05)
-    cannot('nothing listens at port %d' % port)
 
 
 def encoded(words):

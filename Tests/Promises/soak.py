@@ -11,54 +11,17 @@ Clients over RESP and HTTP write to lists, each value once, and count what they 
 - a client's connection is closed, or a planned failover fails a command or leaves an outcome unknown;
 - memory or open files of the proxy grow from the first third of the time to the last.
 """
-import argparse, atexit, http.client, os, shutil, signal, socket, subprocess, sys, tempfile, threading, time
+import argparse, atexit, http.client, os, shutil, signal, sys, tempfile, threading, time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
-from backends import SentinelGroup, end_servers
+from backends import SentinelGroup
 from blocking_redis import Redis
+from programs import ROOT, end_all, free_ports, start
+from waiting import wait
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 PERIOD = 20.0
 GROWTH_MAX_MB = 4.0
 GROWTH_MAX_FILES = 8
-PROCESSES = []
-
-
-def free_ports(count):
-    sockets = [socket.socket() for _ in range(count)]
-    for s in sockets:
-        s.bind(('127.0.0.1', 0))
-    ports = [s.getsockname()[1] for s in sockets]
-    for s in sockets:
-        s.close()
-    return ports
-
-
-def start(words, log):
-    process = subprocess.Popen(words, stdout=log, stderr=log, stdin=subprocess.DEVNULL)
-    PROCESSES.append(process)
-    return process
-
-
-@atexit.register
-def end_all():
-    end_servers()
-    for process in PROCESSES:
-        if process.poll() is None:
-            process.kill()
-            process.wait()
-
-
-def wait(what, condition, seconds=40.0):
-    deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
-        try:
-            if condition():
-                return
-        except (OSError, TypeError, ValueError, KeyError, AttributeError):
-            pass
-        time.sleep(0.05)
-    sys.exit('soak: waited in vain for ' + what)
 
 
 class Writer(threading.Thread):

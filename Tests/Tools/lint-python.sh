@@ -6,15 +6,7 @@
 set -eu
 cd "$(dirname "$0")/../.."
 
-RUFF=0.17.8
-MYPY=2.5.0
-tools=$PWD/.build/lint-python/ruff-$RUFF-mypy-$MYPY
-if [ ! -f "$tools/.complete" ]; then
-    echo "installing ruff $RUFF and mypy $MYPY from PyPI"
-    python3 -m venv --clear "$tools"
-    "$tools/bin/pip" install -q --disable-pip-version-check "ruff==$RUFF" "mypy==$MYPY"
-    touch "$tools/.complete"
-fi
+tools=$(python3 -B Tests/Library/environments.py lint ruff==0.17.8 mypy==2.5.0)
 export RUFF_NO_CACHE=true
 export MYPYPATH=Tests/Library:Tests/Promises:Tests/Applications:Tests/Deployment:Tests/Benchmarks
 
@@ -28,7 +20,7 @@ status=0
 "$tools/bin/ruff" format --check || status=1
 # The older files have no annotations. They are read for what the newer ones import, and not judged.
 typed="Tests/Tools Tests/Applications Tests/Deployment Tests/Benchmarks Tests/Promises/*-*.py Tests/Promises/histories Tests/Promises/setups"
-typed="$typed Tests/Library/backends.py Tests/Library/conda_servers.py"
+typed="$typed Tests/Library/backends.py Tests/Library/conda_servers.py Tests/Library/environments.py Tests/Library/programs.py Tests/Library/waiting.py"
 # shellcheck disable=SC2086
 "$tools/bin/ruff" check --show-files $typed | grep -v -e '/test_[^/]*$' -e '/conftest\.py$' >"$tools/files"
 "$tools/bin/mypy" --strict --allow-untyped-calls --follow-imports=silent --scripts-are-modules --cache-dir="$tools/cache" "@$tools/files" || status=1

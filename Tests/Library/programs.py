@@ -1,0 +1,39 @@
+"""Ports and child processes for a check that is a program of its own. The processes end with that program."""
+
+import atexit
+import contextlib
+import socket
+import subprocess
+from collections.abc import Sequence
+from pathlib import Path
+from typing import IO, Any
+
+from backends import end_servers
+from processes import HOST
+
+ROOT = str(Path(__file__).resolve().parents[2])
+PROCESSES: list[subprocess.Popen[Any]] = []
+
+
+def free_ports(count: int) -> list[int]:
+    with contextlib.ExitStack() as stack:
+        return [stack.enter_context(socket.create_server((HOST, 0))).getsockname()[1] for _ in range(count)]
+
+
+def free_port() -> int:
+    return free_ports(1)[0]
+
+
+def start(words: Sequence[str], log: IO[Any] | int) -> subprocess.Popen[bytes]:
+    process = subprocess.Popen(words, stdout=log, stderr=log, stdin=subprocess.DEVNULL)
+    PROCESSES.append(process)
+    return process
+
+
+@atexit.register
+def end_all() -> None:
+    end_servers()
+    for process in PROCESSES:
+        if process.poll() is None:
+            process.kill()
+            process.wait()
