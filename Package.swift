@@ -91,6 +91,7 @@ let package = Package(
                 "WebSocket", "Access", "RESP", "Bytes",
             ],
             swiftSettings: hot),
+        .target(name: "AccessReview", dependencies: ["HTTPFrontend", "Gateway", "Settings", "Access", "RESP", "Bytes"], swiftSettings: strict),
         .target(
             name: "Watch",
             dependencies: [
@@ -116,7 +117,7 @@ let package = Package(
             dependencies: [
                 "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Durability",
                 "Forwarding",
-                "Sentinel", "Servers", "Leadership", "Kubernetes", "Checkup", "Diagnosis",
+                "Sentinel", "Servers", "Leadership", "Kubernetes", "Checkup", "Diagnosis", "AccessReview",
                 "Settings", "Observability", "Rendering", "HTTP1", "Access", "RESP", "Bytes", .product(name: "Logging", package: "swift-log"),
             ],
             swiftSettings: hot),
@@ -131,7 +132,7 @@ let package = Package(
         .executableTarget(
             name: "mastergate",
             dependencies: [
-                "Proxy", "HTTPFrontend", "Watch", "Checkup", "Diagnosis", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop",
+                "Proxy", "AccessReview", "Watch", "Checkup", "Diagnosis", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop",
                 "RESP",
                 "Bytes", "Certificates",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
@@ -187,7 +188,7 @@ let package = Package(
         tests(
             "MastergateTests",
             [
-                "mastergate", "HTTPFrontend", "Settings", "EventLoop", "Access", "TestSupport",
+                "mastergate", "AccessReview", "Settings", "EventLoop", "Access", "TestSupport",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ]),
     ]

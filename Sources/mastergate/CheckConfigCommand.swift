@@ -1,7 +1,7 @@
+import AccessReview
 import ArgumentParser
 import Certificates
 import EventLoop
-import HTTPFrontend
 import Settings
 
 /// `mastergate check-config`: prints `ok`, or the errors with their places.

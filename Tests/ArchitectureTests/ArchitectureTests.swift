@@ -43,6 +43,7 @@ import Testing
             "Upstream", "EventLoop", "Gateway", "Routing", "Forwarding", "Settings", "Observability", "Compression", "Rendering", "HTTP1", "HTTP2",
             "WebSocket", "Access", "RESP", "Bytes",
         ],
+        "AccessReview": ["HTTPFrontend", "Gateway", "Settings", "Access", "RESP", "Bytes"],
         "Watch": [
             "Diagnosis", "Leadership",
             "Migration", "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Forwarding", "Sentinel", "Servers", "Settings",
@@ -59,7 +60,7 @@ import Testing
         "Proxy": [
             "RESPFrontend", "HTTPFrontend", "Watch", "Upstream", "Certificates", "Logs", "EventLoop", "Gateway", "Routing", "Cache", "Durability",
             "Forwarding",
-            "Kubernetes", "Checkup", "Diagnosis", "Leadership",
+            "Kubernetes", "Checkup", "Diagnosis", "AccessReview", "Leadership",
             "Sentinel", "Servers", "Settings", "Observability", "Rendering", "HTTP1", "Access", "RESP", "Bytes", "Logging",
         ],
         "Migrator": [
@@ -69,7 +70,7 @@ import Testing
         ],
         "LocalCluster": ["EventLoop", "Servers", "RESP", "Bytes", "Glibc"],
         "mastergate": [
-            "Proxy", "HTTPFrontend", "Watch", "Checkup", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
+            "Proxy", "AccessReview", "Watch", "Checkup", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
             "Diagnosis", "Certificates", "ArgumentParser", "Logging",
             "Glibc",
         ],

@@ -1,5 +1,5 @@
 import Access
-import HTTPFrontend
+import AccessReview
 import Settings
 import TestSupport
 import Testing

@@ -1,4 +1,4 @@
-import HTTPFrontend
+import AccessReview
 import Settings
 
 extension LoadedSettings {

@@ -1,6 +1,7 @@
 import Access
 import Bytes
 import Gateway
+import HTTPFrontend
 import Settings
 
 /// Everybody who can come to one HTTP port: each way to log in, and an address of each kind that the settings tell apart.
