@@ -4,6 +4,10 @@ import Testing
 
 /// The real proxy in seeded worlds with random faults. ``Storm`` and its judges have the rules. ``Seeds`` says how to run more.
 @Suite("The real proxy in storms", .simulated) struct StormTests {
+    private struct WeakLoop {
+        weak var loop: AnyObject?
+    }
+
     private static let environment = ProcessInfo.processInfo.environment
     private static let seeds = Seeds.range(count: 40)
 
@@ -13,7 +17,7 @@ import Testing
         var outcomes: Set<String> = []
         let exceptions = ExceptionCounts()
         for seed in Self.seeds {
-            try World.run(seed: seed) { world in
+            let loops = try World.run(seed: seed) { world in
                 world.timeline.isTracing = Self.seeds.count == 1
                 let storm = try Storm(world)
                 let violations = storm.play()
@@ -23,9 +27,14 @@ import Testing
                 seedings.insert(storm.seeding)
                 outcomes.formUnion(storm.occurrences)
                 exceptions.add(world.judge.exceptions)
+                return world.proxies.flatMap(\.threads).map { WeakLoop(loop: $0.loop) }
             }
+            // A loop has open files, so one process could not run many seeds otherwise.
+            #expect(loops.allSatisfy { $0.loop == nil }, "STORM_SEED=\(seed) leaves a loop behind")
         }
-        print("exceptions in \(Self.seeds.count) storms: \(exceptions)")
+        exceptions.check(
+            in: "\(Self.seeds.count) storms",
+            recorded: [.oldRead: 2, .readLostTwice: 1, .runAtFormerMaster: 17, .uncheckedMaster: 1, .halfClose: 7, .readBeforeWrite: 19])
         // Only the first seeds are known to have every outcome.
         guard Self.seeds.lowerBound == 0, Self.seeds.count >= 40 else { return }
         #expect(faults == Set(Storm.Fault.allCases))

@@ -128,6 +128,9 @@ public final class ConnectionTable {
         return slots[number.slot]
     }
 
+    /// Lets go of all connections of a loop that has stopped.
+    func removeAll() { slots = slots.map { _ in nil } }
+
     /// Empties the slot. Returns false if it no longer belongs to `owner`.
     func remove(_ owner: RequestLedger.Owner) -> Bool {
         let slot = Int(owner.slot)

@@ -10,7 +10,7 @@ final class OffsetSampler: FrontConnection {
     private static let intervalMicroseconds = 250
     private static let question = OwnCommand.encode("ROLE")
 
-    let pool: UpstreamPool
+    unowned let pool: UpstreamPool
     let owner: RequestLedger.Owner
     private var askedAt = 0
     /// The last answer that the watch has not been told, and the route that it is about.

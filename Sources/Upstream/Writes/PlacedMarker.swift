@@ -4,7 +4,7 @@ import Routing
 /// A marker that a link has made, and how to reach it when that link is gone.
 struct PlacedMarker {
     let marker: Marker
-    private let pool: UpstreamPool
+    private unowned let pool: UpstreamPool
     /// The pool of its Redis Cluster, where another node may get its slot.
     private let clusterPool: UpstreamPool?
     private let identity: Int

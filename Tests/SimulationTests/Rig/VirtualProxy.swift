@@ -92,15 +92,23 @@ final class VirtualProxy: ModelListener {
         }
     }
 
-    /// Ends the loops as the process does. A worker's context and pools own each other, so its loop keeps four descriptors for good.
+    /// Ends the loops as the process does, and then frees what only the end of a process would: a worker's context, its pools and its clients
+    /// own each other.
     func stop() {
         control.stop()
+        control.questions = [:]
         for worker in workers {
             worker.stop()
             worker.peers.mailboxes = []
+            for slot in 0..<worker.context.clients.slotCount { worker.context.clients[slot: slot]?.evict() }
         }
         // The actions that wait for the end of a turn would keep their loop alive.
         for thread in threads { thread.loop.turn(waiting: false) }
+        for worker in workers {
+            worker.context.clients.removeAll()
+            worker.context.services = []
+            worker.context.pools = []
+        }
     }
 }
 

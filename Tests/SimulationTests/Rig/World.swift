@@ -26,7 +26,7 @@ final class World {
     /// A master of another installation, which only liars name.
     let stranger: ModelRedis
     private(set) var clients: [ModelClient] = []
-    private var proxies: [VirtualProxy] = []
+    private(set) var proxies: [VirtualProxy] = []
     /// The proxy's flags, at its start and at each reload.
     var flags = ["sentinel": "sentinel0:26379,sentinel1:26379,sentinel2:26379"]
     /// The connections that clients of any kind have made.
@@ -72,8 +72,6 @@ final class World {
     /// - Parameter layout: nil for a machine for each member.
     static func run<Result>(seed: UInt64 = 1, layout: Layout? = nil, _ body: (World) throws -> Result) rethrows -> Result {
         #if DEBUG
-            // See `VirtualProxy.stop()`. The usual 1024 files would not last for all worlds of one process.
-            SystemLimits.raiseFileLimit()
             let world = World(seed: seed, layout: layout)
             return try Simulation.run(world.system) {
                 defer { world.dismantle() }
