@@ -21,7 +21,7 @@ import Testing
         // This event restarts the first instance, whatever its fate, and another one may lead the failover meanwhile.
         let isFirstAbsent = incident.event == .forcedFailover && incident.instances.dropFirst().contains(where: \.leads)
         let witnesses = incident.instances.dropFirst(isFirstAbsent ? 1 : 0)
-        if !witnesses.contains(where: { $0.leads && $0.fate == .runs }) {
+        if !witnesses.contains(where: { $0.leads && [.runs, .reloads].contains($0.fate) }) {
             price.append(.unattendedChange)
         }
         if incident.event == .plannedFailover, incident.instances[0].fate == .restarts {

@@ -39,6 +39,20 @@ class Fault(Allowance):
     pass
 
 
+class SharedKey(Inherent):
+    """It covers a key only if both clients have written it, or if one has copied it from a key that the other has written."""
+
+    READS = ("GET", "MGET", "TYPE", "LRANGE", "WATCH")
+
+    def covers(self, difference):
+        key = difference.subject.split()[-1]
+        steps = [step.split() for step in difference.history.split("; ") if step]
+        of_peer = {word for step in steps if step[0] == "peer" for word in step[2:]}
+        writes = [step for step in steps if step[0] != "peer" and step[0].upper() not in self.READS and key in step]
+        is_shared = any(key in of_peer or (step[0] == "COPY" and step[1] in of_peer) for step in writes)
+        return super().covers(difference) and is_shared
+
+
 class Lost(enum.Enum):
     WATCH = enum.auto()
     TRANSACTION = enum.auto()
@@ -217,11 +231,10 @@ ALLOWED = [
         page="Limits.md",
     ),
     Silencer("`RESET` can drop messages that were on their way", "RESET", "Limits.md"),
-    # Only the keys that the peer writes, and the copy of one.
-    Inherent(
+    SharedKey(
         "Each client's commands keep their order, but those of two clients may change places.",
         ("mirror",),
-        "mirror [ho]:(a|b|c|list|large)$",
+        "mirror ",
         "",
         same_state=True,
         page="Mirrors.md",

@@ -13,7 +13,7 @@ final class Storm {
         case twoForcedFailovers, sentinelLies, hellosAreForged, sentinelForgets, masterIsMonitoredAnew, replicaMoves
         case sentinelIsReplaced, sentinelsNameTheProxy, scriptRuns, offsetsAreHidden
 
-        /// As how many faults it counts for the survival of confirmed writes.
+        /// As how many faults it counts.
         var weight: Int {
             switch self {
             case .linksAreReset, .slowNetwork, .pause, .reload, .clientLeaves, .hellosAreForged: 0
@@ -21,6 +21,9 @@ final class Storm {
             default: 1
             }
         }
+
+        /// Whether it can take a server's data away, or the rescue of those data. One that only takes a sentinel away cannot.
+        var endangersData: Bool { ![.sentinelCrashes, .sentinelFreezes, .sentinelIsReplaced, .sentinelLies].contains(self) }
     }
 
     private static let stormMilliseconds = 6000
@@ -145,7 +148,7 @@ final class Storm {
         var violations = watchJudge.violations + world.judge.verdict(on: world.clients)
         violations += holdJudge.violations + pageViolations
         violations += departureJudge.violations
-        violations += survivalJudge?.verdict(faultCount: faults.map(\.weight).reduce(0, +)) ?? []
+        violations += survivalJudge?.verdict(faultCount: faults.filter(\.endangersData).map(\.weight).reduce(0, +)) ?? []
         if failure == nil {
             for client in crowd.clients {
                 crowd.leave(client)
