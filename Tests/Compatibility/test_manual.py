@@ -35,4 +35,5 @@ def test_table_of_differences_is_the_list_of_the_judge():
 def test_each_reason_of_the_judge_is_in_the_manual():
     for entry in ALLOWED:
         page = entry.page or "Limits.md"
-        assert entry.reason in " ".join((MANUAL / page).read_text().split()), f"{page} does not say: {entry.reason}"
+        (path,) = records.ROOT.glob(f"Sources/*/*.docc/{page}")
+        assert entry.reason in " ".join(path.read_text().split()), f"{page} does not say: {entry.reason}"

@@ -72,7 +72,7 @@ import Testing
             if Self.seeds.count == 1 { print(incident) }
             ledCount += runs[0].ledCount
         }
-        print("exceptions in \(Self.seeds.count) twins: \(exceptions)")
+        exceptions.check(in: "\(Self.seeds.count) twins", recorded: [.masterBackInElection: 4])
         #expect(ledCount >= Self.seeds.count / 4)
     }
 
@@ -93,7 +93,7 @@ import Testing
             if !harms.isEmpty { Issue.record("STORM_SEED=\(seed): \(harms.joined(separator: "; "))") }
             ledCount += runs[0].ledCount
         }
-        print("exceptions in \(seeds.count) twins of a cluster: \(exceptions)")
+        exceptions.check(in: "\(seeds.count) twins of a cluster", recorded: [:])
         #expect(ledCount >= seeds.count / 2)
     }
 }

@@ -3,7 +3,8 @@
 An `Inherent` difference follows from the topology. A `Fault` is Mastergate's: delete its entry with the fix.
 A `Loss` is what a disturbance takes from a client. It excuses no reply: the plain Redis is made to lose the same, and stays the judge.
 
-Each reason is quoted from the manual: from the named page, or else from the table in Limits.md. Tests/Compatibility/test_manual.py checks that.
+Each reason is quoted from the manual: from the named page, which may be a module's guide, or else from the table in Limits.md.
+Tests/Compatibility/test_manual.py checks that.
 """
 
 import enum

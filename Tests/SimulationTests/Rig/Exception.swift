@@ -1,4 +1,4 @@
-/// A case in which a judge accepts what its rule forbids, because the manual says so.
+/// A case in which a judge accepts what its rule forbids, because the manual or a module's guide says so.
 ///
 /// These are all of them, for the storms and the twins. A new one gets a commit of its own, with the reason.
 enum Exception: CaseIterable {
@@ -12,14 +12,14 @@ enum Exception: CaseIterable {
     // The twins
     case masterBackInElection, formerMasterReturns, unattendedChange, pauseOutlastsInstance, rescueWithoutRoleFiles
 
-    /// The page of the manual, and its words.
+    /// The page of the manual or of a module's guide, and its words.
     var source: (page: String, sentence: String) {
         switch self {
         case .oldRead, .readLostTwice:
             ("Failover", "A read gets `-UNKNOWN` instead of a retry if it is older than the hold, or if its second connection is lost too.")
         case .readAfterHold: ("Failover", "After the hold, commands fail at once until a master is back.")
         case .readBeforeWrite: ("Failover", "A read also gets `-UNKNOWN` if a later command of its client may have run and changed its keys.")
-        case .behindOverdue: ("Failover", "is still waiting when the hold ends")
+        case .behindOverdue: ("Failover", "| is still waiting when the hold ends | `-NOMASTER …`: the command did not run |")
         case .lateSubscriber: ("Failover", "Commands wait for the subscribers for at most 10 s, or for 2 s without progress")
         case .suspectedRead: ("Failover", "The same applies if it was the only command running, because it may have crashed the server.")
         case .runAtFormerMaster: ("ConfirmedWrites", "Nothing runs twice in the data that survive.")
