@@ -3,15 +3,17 @@
 import contextlib
 import http.client
 import json
+import os
 import signal
 
 from clients import RESPClient
 from processes import HOST, wait_until
 
+# PROMISE_DEFAULTS=1 runs Mastergate as users do: with its own timers and threads.
+USES_DEFAULTS = bool(os.environ.get("PROMISE_DEFAULTS"))
 # No timer may run out because the machine is busy.
-SETTINGS = {
+CALM_SETTINGS = {
     "threads": 1,
-    "reload_on_change": False,
     "failover.hold": "20m",
     "failover.stall_limit": "1h",
     "redis.connect_timeout": "1m",
@@ -25,6 +27,8 @@ SETTINGS = {
     "http.header_timeout": "10m",
     "http.idle_timeout": "0",
 }
+# A test writes the file before it asks for a reload.
+SETTINGS = {"reload_on_change": False} | ({} if USES_DEFAULTS else CALM_SETTINGS)
 
 # Among the settings, the limit of open files for the process.
 OPEN_FILES = "open files"

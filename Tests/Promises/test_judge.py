@@ -3,6 +3,7 @@
 judge/allowed.py lists the exceptions. These variables change a run:
 
     JUDGE_SEEDS=500                         the number of random sequences in each cell; a disturbed cell runs a multiple of it
+    JUDGE_FIRST=1000                        the first seed, instead of 0
     JUDGE_FAULTS=show                       also reports the differences that are listed as faults
     JUDGE_SEQUENCE='MULTI; KEYS *; EXEC'    runs only this sequence; add -k disturbed if it has a disturbance
 """
@@ -24,6 +25,7 @@ from topologies import Cluster, Layout, OneServer
 
 PACES = ["steps", "pipelined"]
 SEEDS = int(os.environ.get("JUDGE_SEEDS", "30"))
+FIRST = int(os.environ.get("JUDGE_FIRST", "0"))
 
 
 def sequences_for(protocol, pace):
@@ -31,7 +33,7 @@ def sequences_for(protocol, pace):
     if text := os.environ.get("JUDGE_SEQUENCE"):
         return [sequences.steps(text)]
     share = 2 * RESP.index(protocol) + PACES.index(pace)
-    generated = [sequences.generate(4 * number + share) for number in range(SEEDS)]
+    generated = [sequences.generate(4 * number + share) for number in range(FIRST, FIRST + SEEDS)]
     return sequences.CHOSEN + sequences.each_command_in_a_transaction()[share::4] + generated
 
 
@@ -73,7 +75,7 @@ def judge_disturbed(cell, settings):
     else:
         # The cell of `make test` needs enough to meet a fault that takes three kinds of state.
         count = SEEDS * (15 if topology.name == "sentinels" and not settings else 6)
-        drawn = [crossings.generate(f"{topology.name} {number}", plot, topology.name) for number in range(count)]
+        drawn = [crossings.generate(f"{topology.name} {number}", plot, topology.name) for number in range(FIRST, FIRST + count)]
     with contextlib.closing(Court(cell, SETTINGS | settings)) as court:
         trial = DisturbedTrial(court, Disturbances(court), plot, allowances_for(topology, "steps"), entries_for(topology, Loss))
         trial.judge(drawn)
