@@ -21,8 +21,8 @@ TARGETS = {'requests': ['RequestFuzz.swift'], 'replies': ['ReplyFuzz.swift', 'JS
            # The state that clients leave on links, checked against a model of Redis.
            'sessions': ['SessionFuzz.swift', '../ForwardingTests/LinkWorld.swift', '../ForwardingTests/ModelLink.swift']}
 # lld, because the default linker prints a hundred warnings about the sanitizer's own symbols.
-SWIFT = ['swiftc', '-O', '-g', '-swift-version', '6', '-enable-upcoming-feature', 'ExistentialAny', '-package-name', 'mastergate',
-         '-parse-as-library', '-sanitize=fuzzer,address', '-use-ld=lld', '-I', BUILD, '-I', os.path.join(ROOT, 'Sources', 'CNghttp2')]
+SWIFT = ['swiftc', '-g', '-swift-version', '6', '-enable-upcoming-feature', 'ExistentialAny', '-package-name', 'mastergate',
+         '-parse-as-library', '-sanitize=fuzzer,address', '-use-ld=lld', '-I', os.path.join(ROOT, 'Sources', 'CNghttp2')]
 INPUT_BYTES_MAX = 2048
 
 
@@ -30,24 +30,25 @@ def is_newer(path, sources):
     return os.path.exists(path) and all(os.path.getmtime(path) >= os.path.getmtime(source) for source in sources)
 
 
-def build():
+def build(folder=BUILD, optimisation='-O'):
     """Builds what has changed, and returns the program of each target."""
-    os.makedirs(BUILD, exist_ok=True)
+    os.makedirs(folder, exist_ok=True)
+    swift = SWIFT + [optimisation, '-I', folder]
     objects, sources = [], [os.path.abspath(__file__)]
     for module in MODULES:
         own = sorted(glob.glob(os.path.join(ROOT, 'Sources', module, '**', '*.swift'), recursive=True))
         sources += own
-        objects.append(os.path.join(BUILD, module + '.o'))
+        objects.append(os.path.join(folder, module + '.o'))
         if not is_newer(objects[-1], sources):
-            subprocess.run(SWIFT + ['-wmo', '-module-name', module, '-emit-module', '-emit-module-path',
-                                    os.path.join(BUILD, module + '.swiftmodule'), '-c', '-o', objects[-1]] + own, check=True)
+            subprocess.run(swift + ['-wmo', '-module-name', module, '-emit-module', '-emit-module-path',
+                                    os.path.join(folder, module + '.swiftmodule'), '-c', '-o', objects[-1]] + own, check=True)
     programs = {}
     for target, names in TARGETS.items():
         own = [os.path.join(HERE, name) for name in ['FuzzInput.swift'] + names]
-        programs[target] = os.path.join(BUILD, target)
+        programs[target] = os.path.join(folder, target)
         if not is_newer(programs[target], sources + own):
             # With -g, the compiler leaves files for the debugger in the working directory.
-            subprocess.run(SWIFT + ['-wmo', '-module-name', 'Fuzz', '-o', programs[target]] + own + objects + ['-lnghttp2'], check=True, cwd=BUILD)
+            subprocess.run(swift + ['-wmo', '-module-name', 'Fuzz', '-o', programs[target]] + own + objects + ['-lnghttp2'], check=True, cwd=folder)
     return programs
 
 
@@ -90,12 +91,16 @@ def run(target, program, seconds):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('--seconds', type=int, default=60, help='for each target')
+    parser.add_argument('--compile-only', action='store_true', help='only compile the targets, quickly and without optimising')
     parser.add_argument('targets', nargs='*', metavar='TARGET', help=', '.join(TARGETS))
     options = parser.parse_args()
     unknown = set(options.targets) - set(TARGETS)
     if unknown:
         parser.error('there is no target %s' % ', '.join(unknown))
     try:
+        if options.compile_only:
+            build(BUILD + '-unoptimised', '-Onone')
+            return 0
         programs = build()
         found = [run(target, programs[target], options.seconds) for target in options.targets or TARGETS]
     except (OSError, subprocess.SubprocessError) as error:
