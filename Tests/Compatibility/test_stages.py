@@ -1,0 +1,111 @@
+"""The release check never takes a stage for passed that has not, and the former targets of make keep working."""
+
+import os
+import signal
+import subprocess
+import tomllib
+
+import pytest
+import records
+
+CHECK = records.ROOT / "Tests/Tools/check.py"
+FORMER_TARGETS = """
+    allocations bench browser check-deb check-deploy conformance containers doctor-judge failover-waits fuzz guides hit-counter http-clients
+    instructions isolation job-queues kubernetes migration-rate pods pods-tls round-trips sanitize sentinel-clients soak status-page
+    steady-libraries storms test-integration test-matrix test-servers write-histories"""
+
+
+class Tree:
+    """A repository whose stages write their names into a journal."""
+
+    def __init__(self, folder):
+        self.root = folder / "tree"
+        self.journal = folder / "journal"
+        self.journal.touch()
+        (self.root / "Tests/Tools").mkdir(parents=True)
+        (self.root / ".gitignore").write_text(".build\n")
+        self.git("init")
+
+    def git(self, *words):
+        subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.com", *words], cwd=self.root, check=True, capture_output=True)
+
+    def commit(self, **stages):
+        """Each stage is its command, or that and further lines of the table."""
+        text = '[levels.test]\n[levels.ci]\nOPTIMISED = ".build/ci"\n[levels.release]\nOPTIMISED = ".build/shipped"\n'
+        for name, entry in stages.items():
+            command, _, more = entry.partition("\n")
+            text += f"[stages.{name}]\nabout = ''\nlevel = 'ci'\nrun = ['echo {name} >>{self.journal}; {command}']\n{more}\n"
+        (self.root / "Tests/Tools/stages.toml").write_text(text)
+        self.git("add", "-A")
+        self.git("commit", "--allow-empty", "-m", "stages")
+
+    def check(self, *words, level="release", **variables):
+        """Returns the exit status, the results in the final table, and the stages that have run."""
+        self.journal.write_text("")
+        command = [CHECK, "--root", self.root, *(["--level", level] if level else []), *words]
+        # A shell's background job ignores SIGINT, and so would the check.
+        result = subprocess.run(
+            command, env=os.environ | variables, capture_output=True, text=True, preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)
+        )
+        rows = [line for line in result.stdout.rpartition("\n\n")[2].splitlines() if " s  " in line]
+        return result.returncode, [line[:8].strip() for line in rows], self.journal.read_text().split()
+
+
+@pytest.fixture
+def tree(tmp_path):
+    return Tree(tmp_path)
+
+
+def test_check_goes_on_after_a_failure_and_never_forgets_it(tree, tmp_path):
+    tree.commit(first=f"test -e {tmp_path}/mended", second="true")
+    assert tree.check() == (1, ["FAILED", "passed"], ["first", "second"])
+    (tmp_path / "mended").touch()
+    assert tree.check() == (1, ["FAILED", "passed"], [])
+    assert tree.check("first") == (1, ["FAILED", "passed"], ["first"])
+
+
+@pytest.mark.parametrize("name", ["INT", "TERM"])
+def test_interrupted_check_resumes(tree, tmp_path, name):
+    tree.commit(builds="true", first="true", second=f"test -e {tmp_path}/again || {{ kill -{name} $PPID; exit 1; }}", third="true")
+    assert tree.check() == (130, ["passed", "passed", "not run", "not run"], ["builds", "first", "second"])
+    (tmp_path / "again").touch()
+    assert tree.check() == (0, ["passed"] * 4, ["builds", "second", "third"])
+
+
+def test_results_belong_to_one_commit(tree):
+    tree.commit(first="true", second="true")
+    assert tree.check()[0] == 0
+    tree.commit(first="true", second="true")
+    assert tree.check("second") == (3, ["not run", "passed"], ["second"])
+    (tree.root / "new file").write_text("uncommitted")
+    assert tree.check("first") == (3, ["passed", "not run"], ["first"])
+
+
+def test_result_does_not_count_if_the_files_have_changed_meanwhile(tree):
+    tree.commit(first="echo more >>.gitignore", second="true")
+    assert tree.check() == (3, ["not run", "not run"], ["first"])
+
+
+def test_missing_tool_is_not_run(tree):
+    tree.commit(whole="true\nneeds = ['no-such-tool']", part="true\nwants = ['no-such-tool']")
+    assert tree.check() == (3, ["not run", "not run"], ["part"])
+    assert tree.check(level="ci") == (3, ["not run", "passed"], ["part"])
+
+
+def test_every_stage_gets_the_one_program_unless_its_build_has_failed(tree):
+    tree.commit(builds="true", user=f"test $PROGRAM = {tree.root}/.build/shipped/release/mastergate\nprogram = 'debug'")
+    assert tree.check(PROGRAM="/another") == (0, ["passed", "passed"], ["builds", "user"])
+    tree.commit(builds="false", user="true\nprogram = 'debug'")
+    assert tree.check() == (1, ["FAILED", "not run"], ["builds"])
+
+
+def test_only_a_stage_that_is_run_by_its_name_can_be_narrowed(tree):
+    tree.commit(first='test -z "$CELLS"')
+    assert tree.check(CELLS="few")[0] == 0
+    assert tree.check("first", level=None, CELLS="few")[0] == 1
+
+
+def test_former_targets_are_stages():
+    stages = tomllib.loads((CHECK.parent / "stages.toml").read_text())["stages"]
+    assert set(FORMER_TARGETS.split()) - set(stages) == set()
+    assert {name for stage in stages.values() for name in stage.get("includes", [])} - set(stages) == set()

@@ -1,0 +1,248 @@
+#!/usr/bin/env python3
+"""Runs the stages of stages.toml, goes on after a failure, and ends with a table of their results.
+
+    check.py guides pods                 # these stages; `make guides` does the same
+    check.py --level ci                  # all stages of that level, and of those below it
+    check.py --level release             # the same, but it resumes: each commit's results are kept in .build/release-check
+    check.py --level release pods        # these stages of that check again. A stage that has failed once stays failed.
+    check.py --list
+
+Exit status: 0 if all have passed, 1 if one has failed, 3 if none has failed but one was not run, 130 after an interruption.
+"""
+
+import argparse
+import contextlib
+import difflib
+import hashlib
+import json
+import os
+import random
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import time
+import tomllib
+from dataclasses import asdict, dataclass, field
+from pathlib import Path
+
+PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
+EXIT_FAILED, EXIT_INCOMPLETE, EXIT_INTERRUPTED = 1, 3, 130
+# The stage that makes a level's program. It runs again when a check resumes, because another commit may have been built meanwhile.
+BUILDS = "builds"
+PROGRAMS = {"debug": ("debug-program", ".build/debug/mastergate"), "optimised": (".build/release/mastergate", ".build/release/mastergate")}
+# They narrow a check too, but no command of the table names them.
+NARROWING_VARIABLES = ["MAKEFLAGS", "MAKELEVEL", "REDIS_SERVER", "STORM_SEED", "JUDGE_SEEDS", "JUDGE_SEQUENCE", "MASTERGATE_TESTS", "LTO"]
+
+
+@dataclass
+class Stage:
+    name: str
+    about: str
+    run: list[str]
+    level: str | None = None
+    program: str | None = None
+    needs: list[str] = field(default_factory=list)
+    wants: list[str] = field(default_factory=list)
+    includes: list[str] = field(default_factory=list)
+
+
+@dataclass
+class Attempt:
+    result: str
+    seconds: int = 0
+    remark: str = ""
+
+
+class Table:
+    def __init__(self, root: Path) -> None:
+        content = tomllib.loads((root / "Tests/Tools/stages.toml").read_text())
+        self.levels: dict[str, dict[str, str]] = content["levels"]
+        self.installed: dict[str, str] = content.get("installed", {})
+        self.named: dict[str, str] = content.get("named", {})
+        self.stages = {name: Stage(name, **entry) for name, entry in content["stages"].items()}
+
+    def of_level(self, level: str) -> list[Stage]:
+        levels = list(self.levels)
+        return [stage for stage in self.stages.values() if stage.level in levels[: levels.index(level) + 1]]
+
+    def with_included(self, names: list[str]) -> list[Stage]:
+        wanted = {*names, *(included for name in names for included in self.stages[name].includes)}
+        return [stage for stage in self.stages.values() if stage.name in wanted]
+
+    def environment_of(self, level: str, root: Path) -> dict[str, str]:
+        """No variable of the caller may make a level check less."""
+        named = {name for stage in self.stages.values() for command in stage.run for name in re.findall(r"\$\{?([A-Z_]+)", command)}
+        environment = {name: value for name, value in os.environ.items() if name not in {*named, *NARROWING_VARIABLES}} | self.levels[level]
+        if "OPTIMISED" in environment:
+            environment["PROGRAM"] = str(root / environment["OPTIMISED"] / "release/mastergate")
+        return environment
+
+    def lack(self, tools: list[str]) -> str:
+        """Returns the sentence about those that are missing; empty if none is."""
+        missing = [tool for tool in tools if not is_there(tool)]
+        packages = [self.named.get(tool) or self.installed.get(tool, tool) for tool in missing if tool not in ("root", "micromamba")]
+        hint = f" (apt-get install {' '.join(packages)})" if packages else ""
+        return f"it needs {', '.join(missing)}{hint}" if missing else ""
+
+
+def is_there(tool: str) -> bool:
+    if tool == "root":
+        return os.geteuid() == 0
+    return os.path.exists(tool) if tool.startswith("/") else shutil.which(tool) is not None
+
+
+def version_of(root: Path) -> str:
+    """Names the code under test: the commit, and the changes that are not committed."""
+
+    def git(*words: str) -> bytes:
+        result = subprocess.run(["git", *words], cwd=root, capture_output=True)
+        if result.returncode != 0:
+            raise SystemExit(f"A release check belongs to a commit, but git says: {result.stderr.decode().strip()}")
+        return result.stdout
+
+    new_files = [root / os.fsdecode(name) for name in git("ls-files", "-z", "--others", "--exclude-standard").split(b"\0") if name]
+    changes = git("diff", "--binary", "HEAD") + b"".join(bytes(path) + path.read_bytes() for path in new_files if path.is_file())
+    commit = git("rev-parse", "--short=12", "HEAD").decode().strip()
+    return f"{commit}-with-changes-{hashlib.sha256(changes).hexdigest()[:8]}" if changes else commit
+
+
+class Record:
+    """All attempts at each stage. With a path, they outlast the run."""
+
+    def __init__(self, path: Path | None = None) -> None:
+        self.path = path
+        kept = json.loads(path.read_text()) if path and path.exists() else {}
+        self.seed: int = kept.get("seed", random.randrange(1000, 1_000_000_000))
+        self.attempts = {name: [Attempt(**each) for each in attempts] for name, attempts in kept.get("attempts", {}).items()}
+
+    def add(self, stage: Stage, attempt: Attempt) -> None:
+        self.attempts.setdefault(stage.name, []).append(attempt)
+        if self.path:
+            self.path.parent.mkdir(parents=True, exist_ok=True)
+            attempts = {name: [asdict(each) for each in attempts] for name, attempts in self.attempts.items()}
+            self.path.with_suffix(".new").write_text(json.dumps({"seed": self.seed, "attempts": attempts}, indent=2))
+            self.path.with_suffix(".new").replace(self.path)
+
+    def verdict(self, stage: Stage) -> Attempt:
+        attempts = self.attempts.get(stage.name, [Attempt(NOT_RUN, remark="its turn has not come")])
+        failure = next((attempt for attempt in attempts if attempt.result == FAILED), None)
+        if failure is None:
+            return attempts[-1]
+        return Attempt(FAILED, failure.seconds, "a later try has passed" if attempts[-1].result == PASSED else failure.remark)
+
+
+class Runner:
+    def __init__(self, table: Table, root: Path, level: str | None, record: Record) -> None:
+        self.table = table
+        self.root = root
+        self.level = level
+        self.environment = table.environment_of(level, root) if level else dict(os.environ)
+        self.environment |= {"SEED": self.environment.get("SEED", str(record.seed)), "PYTHONDONTWRITEBYTECODE": "1"}
+        self.has_build_failed = False
+
+    def succeeds(self, command: str, **variables: str) -> bool:
+        with subprocess.Popen(["sh", "-c", command], cwd=self.root, env=self.environment | variables) as process:
+            try:
+                return process.wait() == 0
+            except KeyboardInterrupt:
+                # Ctrl-C has reached the command too, which gets a moment to clean up. A signal to this process alone has not.
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    process.wait(2)
+                process.terminate()
+                raise
+
+    def attempt(self, stage: Stage) -> Attempt:
+        if packages := [self.table.installed[tool] for tool in stage.needs if tool in self.table.installed and not is_there(tool)]:
+            self.succeeds("make packages", PACKAGES=" ".join(packages))
+        if lack := self.table.lack(stage.needs):
+            return Attempt(NOT_RUN, remark=lack)
+        # The program of an earlier build may still be there.
+        if stage.program and self.has_build_failed:
+            return Attempt(NOT_RUN, remark="the build has failed")
+        began = time.monotonic()
+        has_passed = self.run(stage)
+        seconds = round(time.monotonic() - began)
+        self.has_build_failed |= stage.name == BUILDS and not has_passed
+        seed = f"seed {self.environment['SEED']}" if any("$SEED" in command for command in stage.run) else ""
+        if not has_passed:
+            return Attempt(FAILED, seconds, seed)
+        if lack := self.table.lack(stage.wants):
+            return Attempt(PASSED if self.level == "ci" else NOT_RUN, seconds, f"a part was left out: {lack}")
+        return Attempt(PASSED, seconds, seed)
+
+    def run(self, stage: Stage) -> bool:
+        program = self.environment.get("PROGRAM", "")
+        if stage.program and not program:
+            target, program = PROGRAMS[stage.program]
+            if not self.succeeds(f"make {target}"):
+                return False
+        variables = {"PROGRAM": str(self.root / program)} if program else {}
+        results = [self.succeeds(command, **variables) for command in stage.run]
+        return all(results)
+
+
+def row(stage: Stage, attempt: Attempt) -> str:
+    return f"{attempt.result:8}{attempt.seconds:6} s  {stage.name:20} {attempt.remark}".rstrip()
+
+
+def report(title: str, stages: list[Stage], record: Record) -> int:
+    verdicts = [record.verdict(stage) for stage in stages]
+    results = {verdict.result for verdict in verdicts}
+    summary, status = (FAILED, EXIT_FAILED) if FAILED in results else ("incomplete", EXIT_INCOMPLETE) if NOT_RUN in results else (PASSED, 0)
+    print(f"\n{title}", *map(row, stages, verdicts), f"{summary}, in {sum(verdict.seconds for verdict in verdicts)} s", sep="\n")
+    return status
+
+
+def check(table: Table, root: Path, level: str | None, names: list[str]) -> int:
+    version = version_of(root) if level == "release" else None
+    record = Record(root / f".build/release-check/{version}.json" if version else None)
+    shown = table.of_level(level) if level else table.with_included(names)
+    title = f"The release check of {version}" if version else f"The level {level}" if level else "The stages"
+    if level and names:
+        due = [stage for stage in shown if stage.name in [BUILDS, *names]]
+    else:
+        due = [stage for stage in shown if stage.name == BUILDS or record.verdict(stage).result == NOT_RUN]
+    runner = Runner(table, root, level, record)
+    try:
+        for stage in due:
+            print(f"== {stage.name}: {stage.about}", flush=True)
+            attempt = runner.attempt(stage)
+            if version and version_of(root) != version:
+                print(f"The files have changed during the stage {stage.name}, so its result does not count. The check ends here.")
+                break
+            record.add(stage, attempt)
+            print(f"== {row(stage, attempt)}", flush=True)
+    except KeyboardInterrupt:
+        report(title, shown, record)
+        print("Interrupted." + (" Run it again to resume." if version else ""))
+        return EXIT_INTERRUPTED
+    return report(title, shown, record)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("names", nargs="*", metavar="STAGE")
+    parser.add_argument("--level", choices=["test", "ci", "release"])
+    parser.add_argument("--list", action="store_true", help="print the stages, each with its level")
+    parser.add_argument("--root", type=Path, default=Path(__file__).resolve().parents[2], help="the source tree")
+    options = parser.parse_args()
+    table = Table(options.root)
+    if options.list:
+        for stage in table.stages.values():
+            print(f"{stage.level or '':8}{stage.name:21}{stage.about}")
+        return 0
+    known = [stage.name for stage in table.of_level(options.level)] if options.level else list(table.stages)
+    for name in options.names:
+        if name not in known:
+            hint = "".join(f" Did you mean {nearest}?" for nearest in difflib.get_close_matches(name, known, n=1))
+            parser.error(f"there is no stage {name}{' at that level' if options.level else ''}. `make stages` lists them.{hint}")
+    if not options.level and not options.names:
+        parser.error("name a stage or a level. `make stages` lists them.")
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    return check(table, options.root.resolve(), options.level, options.names)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
