@@ -120,7 +120,8 @@ public final class LoopContext {
         memory = MemoryBounds(settings)
         notices = LoopNotices(log, loopIndex: index)
         traffic.context = self
-        loop.heldMemoryRose = { [weak self] in self?.heldMemoryRose() }
+        // A weak reference would make every count of the context's references slow.
+        loop.heldMemoryRose = { [unowned self] in heldMemoryRose() }
         checkMemory()
     }
 
