@@ -77,6 +77,9 @@ public final class UpstreamPool {
     public var isBeingReplaced = false
     /// Whether it is no longer in the configuration. It keeps its index, which messages between threads carry, and may return.
     public var isRemoved: Bool = false
+    /// Until when nobody looks whether a removed pool is still idle. Hundreds can pile up.
+    private var restsUntil: Int = 0
+    private static let restMilliseconds: Int = 2000
     /// Where links may go, and whether anything may be sent.
     private var gate = RouteGate<MasterRoute>()
     /// The master's state, as last reported by the control loop.
@@ -440,7 +443,11 @@ public final class UpstreamPool {
     /// Cuts shared links with an overdue reply, and all links after too long a suspension, and notifies waiting clients or lets
     /// them give up.
     public func sweep(now: Int) {
-        if isRetired(now: now) { return }
+        guard !isRemoved || now >= restsUntil else { return }
+        guard !isRetired(now: now) else {
+            restsUntil = now + Self.restMilliseconds
+            return
+        }
         if gate.isHeldTooLong(now: now, limit: holdMilliseconds) { fence() }
         if outage.isUnreachable { reviewOldLinks(now: now) }
         roundTrip.timePassed(now: now)
