@@ -35,6 +35,13 @@ struct ByteBlock {
         free(start)
     }
 
+    /// Lets the block count towards ``HeldMemory``, or no longer.
+    func setCounted(_ isCounted: Bool) {
+        count(-capacity)
+        header.pointee.isCounted = isCounted
+        count(capacity)
+    }
+
     private static func memory(_ old: UnsafeMutableRawPointer?, _ capacity: Int) -> UnsafeMutableRawPointer {
         guard let memory = realloc(old, headerBytes + capacity) else { preconditionFailure("the system has no memory of \(capacity) bytes") }
         return memory

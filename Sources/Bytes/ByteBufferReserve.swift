@@ -21,14 +21,22 @@ public struct ByteBufferReserve: ~Copyable {
     public var count: Int { small.count + large.count }
 
     /// Returns a block of the kind that `byteCount` bytes need. It may still be too small.
-    mutating func take(for byteCount: Int) -> ByteBlock? { byteCount <= Self.smallBytesMax ? small.popLast() : large.popLast() }
+    mutating func take(for byteCount: Int) -> ByteBlock? {
+        guard byteCount > Self.smallBytesMax else { return small.popLast() }
+        let block = large.popLast()
+        block?.setCounted(true)
+        return block
+    }
 
     /// Keeps `block`, or frees it if it is too large or the reserve is full.
     mutating func keep(_ block: ByteBlock) {
         guard !AddressSanitizer.isActive else { return block.deallocate() }
         switch block.capacity {
         case ...Self.smallBytesMax where small.count < Self.smallCountMax: small.append(block)
-        case (Self.smallBytesMax + 1)...Self.blockBytesMax where large.count < Self.countMax: large.append(block)
+        case (Self.smallBytesMax + 1)...Self.blockBytesMax where large.count < Self.countMax:
+            // No client holds it now.
+            block.setCounted(false)
+            large.append(block)
         default: block.deallocate()
         }
     }

@@ -78,6 +78,9 @@ public struct RequestLedger: ~Copyable {
     /// Bytes of the kept requests.
     public var keptBytes: Int { requests.count }
 
+    /// Frees the memory that was kept for the next requests, unless some are unanswered.
+    public mutating func releaseSpareMemory() { if requests.count == 0 { requests.removeAll() } }
+
     /// Adds `added` requests of `owner` that were sent. `bytes` contains all of them.
     ///
     /// - Parameter now: monotonic milliseconds.

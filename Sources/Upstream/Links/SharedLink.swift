@@ -379,6 +379,13 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         }
     }
 
+    /// Its spare memory counts as held, so it must not stay for good, nor while clients need the memory.
+    func releaseSpareMemory(now: Int) {
+        if now - waitingSince > Self.spareMemoryMilliseconds || !context.memory.isPlentiful { session.ledger.releaseSpareMemory() }
+    }
+
+    private static let spareMemoryMilliseconds: Int = 500
+
     /// Applies `redis.command_timeout`. A script or a paused write that holds up nobody may take longer while the master answers the watch.
     func giveUpIfOverdue(now: Int) {
         let limit = pool.settings.redis.commandTimeoutMilliseconds

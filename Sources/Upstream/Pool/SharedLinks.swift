@@ -168,6 +168,7 @@ public final class SharedLinks {
         link.giveUpIfOverdue(now: now)
         link.giveUpOnSlowClient(now: now)
         link.closeIfAbandoned()
+        link.releaseSpareMemory(now: now)
         if let suspicion = link.suspectedBlockage(now: now) { blockage.examine(link, for: suspicion) }
     }
 
