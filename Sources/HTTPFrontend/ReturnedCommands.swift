@@ -81,7 +81,7 @@ extension GatewayAnswer {
             switch failure {
             case .unknown: .outcomeUnknown
             case .outOfFiles: .outOfFiles
-            case .cutShort, .noMasterInPool, .noMasterInCluster, .masterLoading: .masterUnavailable
+            case .cutShort, .noMasterInPool, .noMasterInCluster, .masterLoading, .slotMoves: .masterUnavailable
             }
     }
 }

@@ -197,7 +197,9 @@ extension ClusterSession {
     private func giveUp(_ request: WaitingRequest) {
         if !request.record.isSilent { links.foundNoMaster(for: request.request, isPart: request.part >= 0) }
         let isLoading = node(for: request).map { map.state(of: $0)?.isLoading ?? links.isLoading($0) } ?? false
-        failed(request.record, part: request.part, links.isOutOfFiles ? .outOfFiles : isLoading ? .masterLoading : map.noMaster(for: request.slot))
+        let awaitsMove = request.record.hasMetMove && !request.foundClusterDown && node(for: request).map(links.isServing) == true
+        let cause: RequestFailure = isLoading ? .masterLoading : awaitsMove ? .slotMoves : map.noMaster(for: request.slot)
+        failed(request.record, part: request.part, links.isOutOfFiles ? .outOfFiles : cause)
     }
 
     /// Gives a request up at once if its master is. Returns whether it has.

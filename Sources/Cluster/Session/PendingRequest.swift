@@ -43,6 +43,8 @@ final class PendingRequest {
     /// The client's read, if a script was sent in its place.
     var scriptedRead: [UInt8]?
     var refusedScript: RefusedScript?
+    /// Whether a node has refused it because its keys were divided by the move of their slot.
+    private(set) var hasMetMove: Bool = false
     var refusalCounts: [Int: Int] = [:]
     /// The large parts that have lost a link before they were sent whole.
     var cutShortParts: Set<Int> = []
@@ -87,6 +89,7 @@ final class PendingRequest {
 
     /// Notes that it must wait for the end of a slot's move. Its wait behind others counts, or each request of a pipeline would take a whole hold.
     func awaitsEndOfMove() {
+        hasMetMove = true
         if stalledSince > 0 { refusedSince = min(refusedSince, stalledSince) }
     }
 

@@ -8,6 +8,8 @@ public enum RequestFailure: Sendable, Hashable {
     case noMasterInPool, noMasterInCluster
     /// It did not run: its master was still loading at the end of the hold time.
     case masterLoading
+    /// It did not run: its keys were divided between two masters for the hold time.
+    case slotMoves
     /// It did not run: the process has no file for the link that it needs.
     case outOfFiles
 
@@ -22,6 +24,7 @@ public enum RequestFailure: Sendable, Hashable {
             case .noMasterInPool: "NOMASTER the pool of this command has no master"
             case .noMasterInCluster: "NOMASTER a part of the cluster has no master"
             case .masterLoading: "NOMASTER the master is loading its data"
+            case .slotMoves: "NOMASTER the slot of these keys is still moving to another master"
             case .outOfFiles: "NOMASTER \(Self.lackOfFiles)"
             }
         return Array("-\(cause); the command \(self == .unknown ? "may have been" : "was not") executed\r\n".utf8)
