@@ -110,6 +110,8 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     func isServing(_ node: Int) -> Bool { cluster.isAlive[node] }
     let awaitsSlowReader = false
 
+    func mayCopy(byteCount: Int) -> Bool { true }
+
     func canSend(to node: Int) -> Bool {
         if let place = links.firstIndex(where: { $0.node == node }) {
             let known = links[place]

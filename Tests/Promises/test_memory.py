@@ -1,6 +1,7 @@
 """A large request passes in pieces. Not so over HTTP, where a body is read whole, within http.max_body and memory.unfinished."""
 
 import hashlib
+import re
 
 from clients import CLOSED, HTTP, RESP, RESP2, is_error
 from matrix import expect, expect_equal, promise
@@ -185,6 +186,30 @@ def test_requests_that_pile_up_stay_within_the_limit(cell):
     refusals = [reply for reply in replies if reply != "OK"]
     expect(all(reply == CLOSED or "memory" in str(reply) for reply in refusals), f"the refusals: {set(map(str, refusals))}")
     expect("memory.max" in gate.log(), "the log does not name the setting")
+    expect(eventually(lambda: held_bytes(gate) < 100_000), f"{held_bytes(gate)} bytes still count as held")
+
+
+def held_bytes(gate):
+    return int(re.search(r"^mastergate_held_bytes (\d+)", gate.admin("GET", "/metrics"), re.MULTILINE)[1])
+
+
+@promise(CRASH, [RESP2, HTTP], without=["mirror"], request=["command", "transaction"])
+def test_requests_that_fit_in_an_outage_run_after_it(cell, request):
+    """Each is copied when it is sent, so they must not all be sent at once. The copies for a mirror outlast the replies, and need room."""
+    gate = cell.own_gate({"memory.max": "4mb", "failover.pause_hold": "20m"})
+    clients = [cell.connect(gate) for _ in range(100)]
+    for client in clients:
+        client.must("SET", cell.key(), "before")
+    gate.command("PAUSE")
+    for client in clients:
+        if request == "command":
+            client.send("SET", cell.key(), "x" * 30_000)
+        else:
+            client.send_transaction(["SET", cell.key(), "x" * 30_000])
+    yield Moment.REPLACED
+    gate.command("RESUME")
+    replies = [client.receive() if request == "command" else client.receive_transaction() for client in clients]
+    expect_equal({str(reply) for reply in replies}, {"OK" if request == "command" else "['OK']"}, "the replies")
 
 
 @promise(CALM, [HTTP])

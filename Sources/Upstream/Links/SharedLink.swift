@@ -234,7 +234,9 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Whether more may be submitted before earlier requests have been sent.
     @inline(__always) public var hasRoom: Bool {
         let unsentBytes = (confirmsWrites ? link?.unsentBytes : link?.socketBytes) ?? 0
-        return unsentBytes <= pool.settings.redis.linkBufferBytes && session.ledger.keptBytes <= pool.settings.failover.linkMemoryBytes
+        let keptBytes = session.ledger.keptBytes
+        guard unsentBytes <= pool.settings.redis.linkBufferBytes, keptBytes <= pool.settings.failover.linkMemoryBytes else { return false }
+        return keptBytes <= MemoryBounds.smallBytes || context.memory.mayDouble(keptBytes)
     }
 
     /// Sends `count` whole requests, whose replies go to `owner`. The link must be ready.

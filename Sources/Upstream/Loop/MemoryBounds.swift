@@ -67,6 +67,10 @@ public struct MemoryBounds {
     /// Returns whether `bytes` more may be held.
     public func mayHold(_ bytes: Int) -> Bool { !isProcessLarge && maxBytes.map { HeldMemory.bytes + bytes <= $0 } ?? true }
 
+    /// Returns whether a link's buffers that hold `bytes` may take more requests. They double when they grow, and are freed as Redis answers,
+    /// so a request that waits for that costs nobody the connection.
+    @inline(__always) func mayDouble(_ bytes: Int) -> Bool { bytes <= Self.smallBytes || mayHold(2 * bytes) }
+
     /// Returns whether an incomplete request that holds `held` bytes may take `more`.
     public func mayGrow(_ held: Int, by more: Int) -> Bool {
         held + more <= Self.smallBytes || (HeldMemory.unfinishedBytes + more <= unfinishedBytesMax && mayHold(more))

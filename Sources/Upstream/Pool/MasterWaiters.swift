@@ -1,3 +1,4 @@
+import Bytes
 import EventLoop
 
 /// A client or task that waits for a master, on one loop.
@@ -53,7 +54,9 @@ public final class MasterWaiters {
         subscribers.visit(while: { masterLinks.hasRoomToSettle }, { $0.masterMayBeReachable() })
         // None of the others could get a link, and there may be thousands.
         if pool.cluster == nil, pool.subscribers.holdBackCommands(), pool.sharedLinks.acceptingCount == 0 { return }
-        others.visit(while: { links.hasRoomToSettle }, { $0.masterMayBeReachable() })
+        // A client with nothing in flight sends even on a full link. The rest of the line goes on in the next sweep.
+        let (memory, heldBytes) = (pool.context.memory, HeldMemory.bytes)
+        others.visit(while: { links.hasRoomToSettle && memory.mayDouble(HeldMemory.bytes - heldBytes) }, { $0.masterMayBeReachable() })
     }
 
     /// The same at the end of the turn, when the next idle link may be opened too.

@@ -270,6 +270,12 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         return false
     }
 
+    /// Without memory, one request goes in each turn: nothing but its reply may ever free any.
+    func mayCopy(byteCount: Int) -> Bool {
+        guard byteCount >= HeldMemory.countedBytesMin, !context.memory.mayHold(2 * byteCount) else { return true }
+        return exchange(&context.turnOfLastCopy, with: context.loop.turnStamp) != context.loop.turnStamp
+    }
+
     /// Takes the node's least busy shared link, unless a reply there could overtake an awaited one.
     @inline(never) private func chooseAgain(at index: Int) {
         let former = entries[index].link
