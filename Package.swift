@@ -180,7 +180,7 @@ let package = Package(
                 "Proxy", "Watch", "Leadership", "Upstream", "Certificates", "Logs", "EventLoop", "Settings", "Observability", "Sentinel", "Servers",
                 "Routing", "Cache",
                 "Forwarding", "LocalCluster", "HTTP2Peer", "RESP", "Bytes", "TestSupport", .product(name: "Logging", package: "swift-log"),
-            ]),
+            ], exclude: ["README.md"]),
         tests(
             "IntegrationTests", ["mastergate", "LocalCluster", "HTTP2Peer", "EventLoop", "RESP", "Bytes", "TestSupport"],
             exclude: ["Webdis/corpus.jsonl", "Webdis/configs"]),
