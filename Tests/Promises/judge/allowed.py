@@ -206,7 +206,14 @@ ALLOWED = [
     Loss(AS_IN_A_FAILOVER, ALL, ("!lost-links",), Lost.WATCH, "Limits.md"),
     Loss(AS_IN_A_FAILOVER, FORWARDING, ("!lost-links",), Lost.TRANSACTION, "Limits.md"),
     Loss(AS_IN_A_FAILOVER, ALL, ("!lost-links",), Lost.TRACKED_KEYS, "Limits.md"),
-    Loss("`EXEC` fails if the keys are now in different pools, and gets null if keys were watched", ALL, ("!move",), Lost.WATCH, "Administration.md"),
+    # Other seeds of the same cluster replace no link.
+    Loss(
+        "`EXEC` fails if the keys are now in different pools, and gets null if keys were watched",
+        PLAIN + ONE_POOL + POOLS,
+        ("!move",),
+        Lost.WATCH,
+        "Administration.md",
+    ),
     Loss(
         "If changes may have been missed, the client is told to forget all keys",
         PLAIN + ONE_POOL + POOLS,
