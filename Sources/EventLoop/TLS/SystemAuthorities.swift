@@ -5,19 +5,16 @@ import Synchronization
 /// The system's certificate authorities, in one store for all contexts. A copy takes about a megabyte, and a context lives as long as any of
 /// its connections, so each reload would add one.
 enum SystemAuthorities {
-    /// One reference to OpenSSL's store, which locks itself.
-    private final class Store: @unchecked Sendable {
-        let pointer: OpaquePointer
+    private struct Store: Sendable {
+        let handle: SharedHandle
         let stamps: [FileStamp?]
 
         init(_ stamps: [FileStamp?]) throws(IOError) {
             guard let pointer = X509_STORE_new() else { throw TLSConnection.error(SystemAuthorities.subject) }
-            self.pointer = pointer
+            handle = SharedHandle(pointer) { X509_STORE_free($0) }
             self.stamps = stamps
             guard X509_STORE_set_default_paths(pointer) == 1 else { throw TLSConnection.error(SystemAuthorities.subject) }
         }
-
-        deinit { X509_STORE_free(pointer) }
     }
 
     private static let subject: String = "the system's TLS authorities"
@@ -29,7 +26,7 @@ enum SystemAuthorities {
         let unchanged: Store? = current.withLock { $0?.stamps == stamps ? $0 : nil }
         let store: Store = if let unchanged { unchanged } else { try Store(stamps) }
         current.withLock { $0 = store }
-        SSL_CTX_set1_cert_store(context, store.pointer)
+        withExtendedLifetime(store) { SSL_CTX_set1_cert_store(context, store.handle.pointer) }
     }
 
     /// The file and the folders that OpenSSL reads, with the files in those folders. `SSL_CERT_FILE` and `SSL_CERT_DIR` can name others.
