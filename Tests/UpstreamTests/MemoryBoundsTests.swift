@@ -1,9 +1,10 @@
 import Settings
+import TestSupport
 import Testing
 
 @testable import Upstream
 
-@Suite("The default of memory.max") struct MemoryBoundsTests {
+@Suite("The default of memory.max", .exclusive) struct MemoryBoundsTests {
     private func mebibytes(limit: Int?, _ flags: [(flag: String, value: String)] = []) throws -> Int? {
         let settings = try Settings.load(SettingsInput(flags: [(flag: "upstream", value: "127.0.0.1:1")] + flags) { _ in [] }).settings
         return MemoryBounds(settings, limit: limit.map { $0 << 20 }).maxBytes.map { $0 >> 20 }
