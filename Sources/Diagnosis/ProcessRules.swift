@@ -48,7 +48,7 @@ struct ProcessRules {
                 + "some libraries hide that error, and then lose locks or sessions",
             fix: [
                 "If the library has a cluster mode, use that mode, and set `listen.presents: cluster`.",
-                "Otherwise give the application a route with `hash_tag` and `standalone: true`. It renames the keys, so the present ones are not found.",
+                "Otherwise give the application a standalone route with a `hash_tag`. The tag renames the keys, so the present ones are not found.",
             ])
     }
 
