@@ -13,7 +13,7 @@ import Testing
     private static let parts: UInt64 = 4
     /// The one world to run, and to print.
     private static let shown = ProcessInfo.processInfo.environment["WORLD"].flatMap(UInt64.init)
-    private static var fixedSeeds: UInt64 { ProcessInfo.processInfo.environment["SCHEDULES"].flatMap(UInt64.init) ?? 2000 }
+    private static var fixedSeeds: UInt64 { ProcessInfo.processInfo.environment["SCHEDULES"].flatMap(UInt64.init) ?? 2400 }
 
     /// Runs the worlds for `seeds`. The first few violations are reported with the seed that reproduces them.
     private func counts(_ seeds: some Sequence<UInt64>) -> [String: Int] {
