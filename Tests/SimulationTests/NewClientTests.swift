@@ -26,7 +26,8 @@ import Testing
         }
     }
 
-    @Test("a waking thread loads the known scripts before it calls one") func scripts() throws {
+    @Test("a waking thread loads the known scripts before it calls one, if the server has restarted", arguments: [true, false])
+    func scripts(hasRestarted: Bool) throws {
         try play { scene in
             let master = scene.world.servers[0]
             let loader = PlainClient(of: scene.proxy, in: scene.world)
@@ -34,10 +35,14 @@ import Testing
             loader.close()
             scene.client.leave()
             scene.world.timeline.run(for: 15_000)
+            if hasRestarted {
+                master.restart(from: master.data)
+                scene.world.timeline.run(for: 3000)
+            }
             master.commandCounts["SCRIPT"] = 0
             _ = PlainClient(of: scene.proxy, in: scene.world)
             PlainClient(of: scene.proxy, in: scene.world).call("EVALSHA", String(repeating: "0", count: 40), "0")
-            #expect(master.commandCounts["SCRIPT"] == 1)
+            #expect(master.commandCounts["SCRIPT"] == (hasRestarted ? 1 : 0))
         }
     }
 }
