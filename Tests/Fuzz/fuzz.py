@@ -21,7 +21,7 @@ TARGETS = {'requests': ['RequestFuzz.swift'], 'replies': ['ReplyFuzz.swift', 'JS
            # The state that clients leave on links, checked against a model of Redis.
            'sessions': ['SessionFuzz.swift', '../ForwardingTests/LinkWorld.swift', '../ForwardingTests/ModelLink.swift']}
 # lld, because the default linker prints a hundred warnings about the sanitizer's own symbols.
-SWIFT = ['swiftc', '-g', '-swift-version', '6', '-enable-upcoming-feature', 'ExistentialAny', '-package-name', 'mastergate',
+SWIFT = ['swiftc', '-swift-version', '6', '-enable-upcoming-feature', 'ExistentialAny', '-package-name', 'mastergate',
          '-parse-as-library', '-sanitize=fuzzer,address', '-use-ld=lld', '-I', os.path.join(ROOT, 'Sources', 'CNghttp2')]
 INPUT_BYTES_MAX = 2048
 
@@ -30,10 +30,10 @@ def is_newer(path, sources):
     return os.path.exists(path) and all(os.path.getmtime(path) >= os.path.getmtime(source) for source in sources)
 
 
-def build(folder=BUILD, optimisation='-O'):
+def build(folder=BUILD, options=('-O', '-g')):
     """Builds what has changed, and returns the program of each target."""
     os.makedirs(folder, exist_ok=True)
-    swift = SWIFT + [optimisation, '-I', folder]
+    swift = SWIFT + [*options, '-I', folder]
     objects, sources = [], [os.path.abspath(__file__)]
     for module in MODULES:
         own = sorted(glob.glob(os.path.join(ROOT, 'Sources', module, '**', '*.swift'), recursive=True))
@@ -99,7 +99,7 @@ def main():
         parser.error('there is no target %s' % ', '.join(unknown))
     try:
         if options.compile_only:
-            build(BUILD + '-unoptimised', '-Onone')
+            build(BUILD + '-unoptimised', ['-Onone'])
             return 0
         programs = build()
         found = [run(target, programs[target], options.seconds) for target in options.targets or TARGETS]
