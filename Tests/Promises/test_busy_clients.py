@@ -14,6 +14,8 @@ from test_departures import disconnects, send_and_half_close
 
 # More than failover.client_memory and redis.link_buffer.
 BACKLOG_BYTES = 1_300_000
+# The least backlog that a test makes, which must be worked off within the patience.
+ROUNDS_PER_STEP = BACKLOG_BYTES // 1000
 
 
 @contextlib.contextmanager
@@ -33,7 +35,10 @@ def pile_up(steady, gate):
 def expect_caught_up(steady, way):
     """Returns the errors that the client has got."""
     due = steady.rounds + 10
-    expect(eventually(lambda: len(steady.replies) > due), f"only {len(steady.replies)} of {steady.rounds} rounds are answered: {steady.replies[-1]}")
+    # On a busy machine the outage is longer, and so is the backlog. So the patience is for each step, and not for all of it.
+    for step in [*range(0, due, ROUNDS_PER_STEP), due]:
+        has_advanced = eventually(lambda step=step: len(steady.replies) > step)
+        expect(has_advanced, f"only {len(steady.replies)} of {steady.rounds} rounds are answered: {steady.replies[-1]!s:.200}")
     rounds = steady.replies[: due + 1]
     expect_equal(rounds[-1][1], "OK", "the last write")
     # The streams of HTTP/2 have no order.
