@@ -1,4 +1,4 @@
-"""A client that meets full memory and full volumes, for pods.py and kubernetes.py."""
+"""A client that meets full memory and full volumes, for pods.py and test_kubernetes.py."""
 import os, subprocess, time
 
 

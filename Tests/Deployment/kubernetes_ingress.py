@@ -1,4 +1,4 @@
-"""A scenario of kubernetes.py: who gets which rights by the Ingress of the production overlay and of the chart, behind a real controller.
+"""A scenario of test_kubernetes.py: who gets which rights by the Ingress of the production overlay and of the chart, behind a real controller.
 
     make kubernetes KUBERNETES=ingress
 
@@ -21,13 +21,13 @@ from itertools import product
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-import containers
 import kubernetes_upgrade
+import test_containers as containers
 from kubernetes_nodes import Kubernetes, run, wait
 from kubernetes_upgrade import OVERLAY, PASSWORD, ROOT
 
 if TYPE_CHECKING:
-    from kubernetes import Space
+    from test_kubernetes import Space
 
 IMAGE = "localhost/traefik:1"
 PROGRAMS = ROOT / ".build" / "traefik"

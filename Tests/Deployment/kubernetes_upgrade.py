@@ -1,4 +1,4 @@
-"""A scenario of kubernetes.py: the production overlay is upgraded from 0.1.0 by the changelog's commands, and keeps its volumes.
+"""A scenario of test_kubernetes.py: the production overlay is upgraded from 0.1.0 by the changelog's commands, and keeps its volumes.
 
     make kubernetes KUBERNETES=production_upgrade
 
@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING
 from kubernetes_nodes import CONTROL, Kubernetes, run, wait
 
 if TYPE_CHECKING:
-    from kubernetes import Space, Writers
+    from test_kubernetes import Space, Writers
 
 ROOT = Path(__file__).resolve().parents[2]
 RELEASE = "25c6b35"

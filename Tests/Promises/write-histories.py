@@ -39,9 +39,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
 
 from histories.checker import Anomaly, Finding, Outcome, longest_pause
 from histories.faults import COMMON, SENTINELS_ONLY
-from histories.namespaces import RigError, Router, isolate, run
 from histories.rounds import Round
 from histories.topologies import Cluster, Sentinels
+from namespaces import RigError, Router, isolate, run
 
 ROOT = Path(__file__).resolve().parents[2]
 FAULTS = COMMON | SENTINELS_ONLY

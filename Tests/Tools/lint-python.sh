@@ -19,8 +19,8 @@ status=0
 "$tools/bin/ruff" check || status=1
 "$tools/bin/ruff" format --check || status=1
 # The older files have no annotations. They are read for what the newer ones import, and not judged.
-typed="Tests/Tools Tests/Applications Tests/Deployment Tests/Benchmarks Tests/Promises/*-*.py Tests/Promises/histories Tests/Promises/setups"
-typed="$typed Tests/Library/backends.py Tests/Library/conda_servers.py Tests/Library/environments.py Tests/Library/programs.py Tests/Library/waiting.py"
+typed="Tests/Tools Tests/Applications Tests/Deployment Tests/Benchmarks Tests/Promises/*-*.py Tests/Promises/histories"
+typed="$typed Tests/Library/backends.py Tests/Library/conda_servers.py Tests/Library/environments.py Tests/Library/namespaces.py Tests/Library/programs.py Tests/Library/waiting.py"
 # shellcheck disable=SC2086
 "$tools/bin/ruff" check --show-files $typed | grep -v -e '/test_[^/]*$' -e '/conftest\.py$' >"$tools/files"
 "$tools/bin/mypy" --strict --allow-untyped-calls --follow-imports=silent --scripts-are-modules --cache-dir="$tools/cache" "@$tools/files" || status=1

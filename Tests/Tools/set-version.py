@@ -16,7 +16,7 @@ VERSION = r"\d+\.\d+\.\d+"
 # What stands before the version in each file.
 PLACES = {
     "Sources/mastergate/Main.swift": r'let version = "',
-    "Tests/Deployment/kubernetes.py": r"library/mastergate:",
+    "Tests/Deployment/test_kubernetes.py": r"library/mastergate:",
     "docker/Dockerfile": r"ARG VERSION=",
     "k8s/README.md": r" mastergate:",
     "k8s/base/mastergate/mastergate.yaml": r"image: mastergate:",

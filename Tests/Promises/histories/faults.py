@@ -7,7 +7,8 @@ import random
 import time
 from collections.abc import Callable, Iterator
 
-from .namespaces import SETUP_SECONDS, Host, wait_for
+from namespaces import SETUP_SECONDS, Host, wait_for
+
 from .topologies import DOWN_AFTER_SECONDS, Shard, Topology, must, replication
 
 # How long a master that lacks writes may take those of direct clients.

@@ -8,9 +8,9 @@ from collections.abc import Callable
 from typing import Any
 
 from clients import HTTP, RESP2, RESP3, Error, HTTPClient, NoReply, RESPClient, is_error, verdict
+from namespaces import Host
 
 from .checker import Outcome, Write
-from .namespaces import Host
 from .topologies import HTTP_PORT, MASTER_NAME
 
 REFUSALS = ("NOMASTER", "NOREPLICAS", "EXECABORT", "READONLY", "LOADING", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN")

@@ -8,10 +8,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from clients import Error, NoReply
+from namespaces import SUBNET, Host, RigError, Router, run, wait_for
 from servers import fields
 from shards import form_cluster
-
-from .namespaces import SUBNET, Host, RigError, Router, run, wait_for
 
 HTTP_PORT = 7379
 DOWN_AFTER_SECONDS = 2

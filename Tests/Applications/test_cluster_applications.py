@@ -20,7 +20,7 @@ from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "Tests/Library"))
-jobs = importlib.import_module("job-queues")
+jobs = importlib.import_module("test_job_queues")
 gate, processes, slots, topologies = map(importlib.import_module, ["gate", "processes", "slots", "topologies"])
 
 CELERY = """

@@ -2,7 +2,7 @@
 """Job queues behind Mastergate while the master changes: rq, celery, huey, dramatiq, BullMQ, Django Channels and sidekiq, each with a worker.
 
     make job-queues                            # a few minutes
-    python3 Tests/Applications/job-queues.py --only rq,celery
+    python3 Tests/Applications/test_job_queues.py --only rq,celery
     … job-queues.py --broker HOST:PORT --report FILE COMMAND …
 
 The last form is for whoever starts COMMAND, a Mastergate, and brings faults about by himself: it becomes that command, and the queues work

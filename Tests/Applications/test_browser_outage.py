@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Opens the listening pages of Browsers.md in Chromium, takes Redis away for a minute, and checks that each page hears again.
 
-python3 Tests/Applications/browser-outage.py [--program path/to/mastergate]
+python3 Tests/Applications/test_browser_outage.py [--program path/to/mastergate]
 """
 
 import argparse
@@ -17,8 +17,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
 
 from backends import start_server
 from blocking_redis import Redis
-from browser import DevTools
 from programs import ROOT, free_ports, start
+from test_browser import DevTools
 from waiting import wait
 
 GUIDE = Path(ROOT) / "Sources/mastergate/Documentation.docc/Browsers.md"

@@ -2,7 +2,7 @@
 """Real libraries that send everything over one connection write without pause through a planned failover and a crash.
 
     make steady-libraries
-    python3 Tests/Applications/steady-libraries.py --program .build/debug/mastergate
+    python3 Tests/Applications/test_steady_libraries.py --program .build/debug/mastergate
 
 node-redis (Debian) and valkey-glide (PyPI) each append 1,000 numbered values a second to a list, and await no reply before the next call.
 Mastergate has its default settings. After each disturbance, each library must catch up while it goes on sending. The planned failover

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from clients import CLOSED, Error, NoReply, RESPClient
-from histories.namespaces import SETUP_SECONDS, SUBNET, Host, RigError, Router, run, wait_for
+from namespaces import SETUP_SECONDS, SUBNET, Host, RigError, Router, run, wait_for
 from processes import Process, eventually
 from servers import fields
 from shards import form_cluster

@@ -2,7 +2,7 @@
 """A web page that speaks to the gateway as the JavaScript SDK of Upstash does (@upstash/redis), in a real browser.
 
     make browser
-    python3 Tests/Applications/browser-upstash.py --program .build/debug/mastergate
+    python3 Tests/Applications/test_browser_upstash.py --program .build/debug/mastergate
 
 Chromium opens a page of another port, which http.cors_origins names. With every field that the SDK sends by default, and thus behind real
 preflights, it runs commands, pipelines and transactions, whose answers are in base64, and follows channels by fetch and a reader; over HTTP/1.1
@@ -16,7 +16,7 @@ import argparse, http.server, json, os, shutil, subprocess, sys, tempfile, threa
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 from backends import start_server
-from browser import FAILURES, DevTools, fail
+from test_browser import FAILURES, DevTools, fail
 from waiting import wait_for
 from blocking_redis import Redis
 from programs import ROOT, free_ports, start

@@ -2,7 +2,7 @@
 """What web pages can do to the gateway, tried in a real browser.
 
     make browser
-    python3 Tests/Applications/browser.py --program .build/debug/mastergate
+    python3 Tests/Applications/test_browser.py --program .build/debug/mastergate
 
 A Redis and gateways run here, and headless Chromium opens pages of other origins: another port, another host name, a name of a stranger,
 and that stranger's name led to the gateway's own address (DNS rebinding). Each page tries to read (fetch, XMLHttpRequest, EventSource,

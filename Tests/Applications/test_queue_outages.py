@@ -2,7 +2,7 @@
 """Job workers through outages, each beside the same worker without Mastergate.
 
     make job-queues
-    python3 Tests/Applications/queue-outages.py --only rq,celery
+    python3 Tests/Applications/test_queue_outages.py --only rq,celery
 
 The queues are those of job-queues.py, and Mastergate has `failover.connections: direct`. The outages are a restart of a single server, a master
 that hangs and dies, and an outage longer than the hold. It ends with 1 if a worker exits whose twin lives, or if it lives and does no more jobs.
@@ -28,7 +28,7 @@ from programs import free_port
 from servers import Server
 from waiting import wait, wait_for
 
-job_queues = importlib.import_module("job-queues")
+job_queues = importlib.import_module("test_job_queues")
 HOLD_SECONDS = 4
 # Workers that exit do so at their first error.
 SETTLING_SECONDS = 6

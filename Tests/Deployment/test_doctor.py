@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Judges `mastergate doctor` by real failovers.
 
-    Tests/Promises/doctor-judge.py                                  # every set-up, two at a time
-    Tests/Promises/doctor-judge.py --keep quorum-of-all cluster
-    Tests/Promises/doctor-judge.py --server valkey-server
+    Tests/Deployment/test_doctor.py                                  # every set-up, two at a time
+    Tests/Deployment/test_doctor.py --keep quorum-of-all cluster
+    Tests/Deployment/test_doctor.py --server valkey-server
 
 Each set-up gets a network namespace for each machine. A client writes through Mastergate, and doctor gives its verdict. Then the master's
 process or its whole machine dies. The set-up survives if the client writes again and finds its data. It fails the judge in these cases:
@@ -33,7 +33,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
 
-from histories.namespaces import RigError, isolate
+from namespaces import RigError, isolate
 from setups.rig import Rig
 from setups.table import BROKEN, SETUPS, SOUND
 

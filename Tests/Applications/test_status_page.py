@@ -2,7 +2,7 @@
 """The status page in a real browser, and the metrics by promtool, before, during and after a failover under load.
 
     make status-page                                    # pictures go to .build/status-page
-    python3 Tests/Applications/status-page.py --out FOLDER
+    python3 Tests/Applications/test_status_page.py --out FOLDER
 
 A master, two replicas, three sentinels and Mastergate run here, clients write over RESP and HTTP, and the master is killed. Headless
 Chromium takes pictures of the page each time, wide, narrow and dark; look at them. It fails when

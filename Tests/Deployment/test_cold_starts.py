@@ -2,8 +2,8 @@
 """The start scripts of k8s/ keep the data in whatever order their pods start. The pods are those of pods.py.
 
     make pods                                                  # root is needed
-    python3 Tests/Deployment/cold-starts.py --seeds 30 --first 100  # more random starts
-    python3 Tests/Deployment/cold-starts.py 7 stale_replica         # only these trials
+    python3 Tests/Deployment/test_cold_starts.py --seeds 30 --first 100  # more random starts
+    python3 Tests/Deployment/test_cold_starts.py 7 stale_replica         # only these trials
 
 A random start draws the order and the delays, a DNS cache, a failover before the stop, and one lost volume or none. Once all pods run, one
 master must have all data, also after a second restart. The named trials each show one rule. Each trial has namespaces of its own.

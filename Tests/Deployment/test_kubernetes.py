@@ -12,7 +12,7 @@ Traefik and the manifests' version of Redis (conda-forge). The images are made h
 import collections, glob, json, os, pathlib, re, shutil, subprocess, sys, tempfile, threading, time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
-import containers, exhaustion, findings, image_contents, kubernetes_ingress, kubernetes_upgrade
+import test_containers as containers, exhaustion, findings, image_contents, kubernetes_ingress, kubernetes_upgrade
 from blocking_redis import Redis
 from kubernetes_nodes import Kubernetes, enter, run, wait
 from network_policies import NetworkPolicies
