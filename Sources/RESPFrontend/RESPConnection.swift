@@ -136,8 +136,11 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
-        // Each use of a variable reference would count it, so the pool is read once and passed on.
-        let pool = pool
+        receive(bytes, from: socket, at: pool)
+    }
+
+    // Each use of a variable reference would count it. The caller vouches for a parameter, and so for its constants too.
+    @inline(never) private func receive(_ bytes: UnsafeRawBufferPointer, from socket: StreamSocket, at pool: UpstreamPool) {
         if session.inFlight == 0 && slowPath == nil || !awaitsServer {
             noteActivity(in: pool.context)
         }

@@ -14,8 +14,9 @@ struct SharedRun {
     @inline(__always) init(_ bytes: Span<UInt8>, from start: Int, countMax: Int, isPlanned: Bool, serverIsPaused: Bool, _ rules: SessionRules) {
         end = start
         let limits = rules.limits
-        let planned = rules.run
-        if isPlanned { planned.removeAll() }
+        // Nil spares the others the counting of this reference.
+        let planned = isPlanned ? rules.run : nil
+        planned?.removeAll()
         while end < bytes.count, count < countMax {
             let rest = bytes.extracting(end..<bytes.count)
             guard let frame = RequestScanner.wholeRequest(rest, limits: limits) else { return }
@@ -26,7 +27,7 @@ struct SharedRun {
                 if count == 0 { unshareableFirst = request }
                 return
             }
-            if isPlanned { planned.append(request) }
+            planned?.append(request)
             end &+= frame.byteCount
             count &+= 1
         }
