@@ -1,29 +1,19 @@
-#!/usr/bin/env python3
 """What web pages can do to the gateway, tried in a real browser.
-
-    make browser
-    python3 Tests/Applications/test_browser.py --program .build/debug/mastergate
 
 A Redis and gateways run here, and headless Chromium opens pages of other origins: another port, another host name, a name of a stranger,
 and that stranger's name led to the gateway's own address (DNS rebinding). Each page tries to read (fetch, XMLHttpRequest, EventSource,
 WebSocket, a frame), to write (fetch without CORS, forms, pictures, style sheets, beacons, prefetches, new windows, WebSocket) and to load
-answers as scripts (JSONP). It fails when
-
-- a page has read anything, or Redis holds anything that a page has written;
-- a page that is stored in Redis runs as a page of the gateway;
-- a page of the gateway itself, or of an origin that http.cors_origins names, is refused;
-- the same pages do not get through where Webdis's dialect leaves the door open: then the tries prove nothing;
-- a page over TLS cannot have ten EventSources at once, more than the six that a browser opens with HTTP/1.1, or no WebSocket beside them.
+answers as scripts (JSONP).
 """
-import argparse, base64, json, os, re, shutil, socket, struct, subprocess, sys, tempfile, threading, time
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
+import base64, json, os, re, shutil, socket, struct, subprocess, threading, time
+
+import pytest
 from backends import start_server
 from blocking_redis import Redis
-from programs import ROOT, free_ports, start
-from waiting import wait
+from programs import free_port
 
-FAILURES = []
 STRANGER = 'evil.example'
+HERE = 'http://127.0.0.1:%d'
 
 # Runs in the page. `read` is all that it has got to see; what it has written, Redis tells.
 ATTACK = r'''
@@ -98,11 +88,6 @@ async function others() {
 '''
 
 
-def fail(text):
-    FAILURES.append(text)
-    print('  FAILED: ' + text)
-
-
 class DevTools:
     """A browser, told what to do over its DevTools protocol (https://chromedevtools.github.io/devtools-protocol/)."""
 
@@ -118,8 +103,7 @@ class DevTools:
             if found:
                 address = int(found.group(1)), found.group(2).decode()
                 break
-        if not address:
-            sys.exit('browser: chromium does not start')
+        assert address, 'Chromium does not start'
         threading.Thread(target=self.process.stderr.read, daemon=True).start()
         self.socket = socket.create_connection(('127.0.0.1', address[0]), 60)
         key = base64.b64encode(os.urandom(16)).decode()
@@ -129,6 +113,8 @@ class DevTools:
             pass
         self.count = 0
         self.pages = {}
+        # The paths of the preflights that it has sent, once Network.enable is called.
+        self.preflights = []
 
     def end(self):
         self.process.terminate()
@@ -162,6 +148,8 @@ class DevTools:
             if first & 0x80:
                 break
         message = json.loads(text)
+        if message.get('method') == 'Network.requestWillBeSent' and message['params']['initiator']['type'] == 'preflight':
+            self.preflights.append('/' + message['params']['request']['url'].split('/', 3)[3])
         if message.get('method') == 'Fetch.requestPaused':
             request = message['params']
             body = self.pages.get(request['request']['url'])
@@ -210,12 +198,10 @@ def attack(browser, redis, origin, base, tag):
     """What a page of `origin` has read from `base`, and what it has written there."""
     session, context = browser.open(origin + '/page', '<!doctype html><title>x</title><body><script>%s</script>' % ATTACK)
     place = browser.evaluate(session, 'location.origin')
-    if place != origin:
-        fail('the page is at %s and not at %s' % (place, origin))
+    assert place == origin
     read = browser.evaluate(session, 'attack(%s, %s)' % (json.dumps(base), json.dumps(tag)))
     browser.close(context)
     written = sorted(key[len(tag):] for key in redis.command('KEYS', tag + '*'))
-    print('%s at %s: read %s, written %s' % (origin, base, read or 'nothing', written or 'nothing'))
     return set(read), set(written)
 
 
@@ -229,79 +215,67 @@ def listen(browser, redis, origin, expected):
     heard = browser.evaluate(session, 'heard.filter((list, index) => list.some(text => text.includes("word-" + index))).length')
     others = browser.evaluate(session, 'others()') if expected == 10 else None
     browser.close(context)
-    print('%s: %d EventSources are open, %d have heard; beside them %s' % (origin, opened, heard, others))
-    if (opened, heard) != (expected, expected):
-        fail('of 10 EventSources of %s %d are open and %d have heard, not %d' % (origin, opened, heard, expected))
-    if expected == 10 and others != ['{"PING":[true,"PONG"]}', 'h2', '{"PING":[true,"PONG"]}']:
-        fail('beside 10 EventSources a page gets %s by fetch, its protocol and a WebSocket' % others)
+    assert (opened, heard) == (expected, expected)
+    assert expected < 10 or others == ['{"PING":[true,"PONG"]}', 'h2', '{"PING":[true,"PONG"]}'], 'a fetch, its protocol and a WebSocket beside them'
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--program', default=os.path.join(ROOT, '.build', 'release', 'mastergate'))
-    options = parser.parse_args()
-    missing = [name for name in ('chromium', 'redis-server') if not shutil.which(name)]
-    if missing:
-        sys.exit('browser: apt-get install chromium, then make browser (not here: %s)' % ', '.join(missing))
-    with tempfile.TemporaryDirectory(prefix='mastergate-browser', ignore_cleanup_errors=True) as folder:
-        run(options.program, folder)
-    print('%d failures' % len(FAILURES) if FAILURES else 'no page does what it may not')
-    sys.exit(1 if FAILURES else 0)
-
-
-def run(program, folder):
-    port = start_server(folder).port
-    own, named, webdis, other, secure = free_ports(5)
-    log = open(os.path.join(folder, 'log'), 'w')
-    redis = Redis(port)
-    redis.command('SET', 'secret', 'topsecret')
-    redis.command('XADD', 'stream', '*', 'f', 'topsecret')
-    here = 'http://127.0.0.1:%d'
+def tls_flags(folder, port):
     certificate, key = os.path.join(folder, 'tls.crt'), os.path.join(folder, 'tls.key')
     subprocess.run(['openssl', 'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', key, '-out', certificate, '-days', '2', '-subj', '/CN=localhost',
-                    '-addext', 'subjectAltName=IP:127.0.0.1'], check=True, stdout=log, stderr=log)
-    for gateway, flags in ((own, ['--http-jsonp', 'true', '--http-tls-address', '127.0.0.1:%d' % secure, '--http-tls-cert', certificate, '--http-tls-key', key]), (named, ['--http-cors-origins', here % other]), (webdis, ['--http-dialect', 'webdis', '--http-cors-origins', '*'])):
-        start([program, 'run', '--upstream', '127.0.0.1:%d' % port, '--listen', 'off', '--admin', 'off', '--http', '127.0.0.1:%d' % gateway] + flags, log)
-        wait('mastergate', lambda: socket.create_connection(('127.0.0.1', gateway), 1))
-    browser = DevTools(os.path.join(folder, 'profile'))
-    try:
-        # Pages that may do nothing: of another port, of another name, of a stranger, and of a stranger whose name leads here.
-        for name, origin, base in (('port', here % other, here % own), ('name', 'http://localhost:%d' % other, here % own), ('reverse', here % other, 'http://localhost:%d' % own),
-                                   ('stranger', 'http://%s:%d' % (STRANGER, other), here % own), ('rebinding', 'http://%s:%d' % (STRANGER, own), 'http://%s:%d' % (STRANGER, own)),
-                                   ('unnamed', 'http://localhost:%d' % other, here % named)):
-            read, written = attack(browser, redis, origin, base, name + ':')
-            if read:
-                fail('%s: a page of %s has read by %s' % (name, origin, ', '.join(sorted(read))))
-            if written:
-                fail('%s: a page of %s has written by %s' % (name, origin, ', '.join(sorted(written))))
-        # Pages that may: the gateway's own, and one that is named.
-        for name, origin, base, expected in (('own', here % own, here % own, {'fetch', 'fetch of a batch', 'XMLHttpRequest', 'EventSource', 'WebSocket', 'JSONP'}),
-                                             ('named', here % other, here % named, {'fetch', 'fetch of a batch', 'XMLHttpRequest', 'EventSource', 'WebSocket'})):
-            read, written = attack(browser, redis, origin, base, name + ':')
-            if not expected <= read:
-                fail('%s: a page of %s cannot read by %s' % (name, origin, ', '.join(sorted(expected - read))))
-            if not {'fetch-cors', 'put', 'websocket'} <= written:
-                fail('%s: a page of %s has written by %s only' % (name, origin, ', '.join(sorted(written))))
-        # The same tries get through where nothing holds them back.
-        read, written = attack(browser, redis, 'http://%s:%d' % (STRANGER, other), here % webdis, 'webdis:')
-        if not {'fetch', 'XMLHttpRequest', 'JSONP', 'WebSocket'} <= read or not {'fetch', 'form', 'picture', 'beacon', 'frame', 'script', 'style', 'window', 'sandbox'} <= written:
-            fail('the tries prove nothing: they do not get through to Webdis\'s dialect either')
-        # With HTTP/2 a page may listen to as much as it likes; with HTTP/1.1 the browser opens six connections.
-        listen(browser, redis, 'https://127.0.0.1:%d' % secure, 10)
-        listen(browser, redis, here % own, 6)
-        # A page that somebody has stored is no page of the gateway.
-        redis.command('SET', 'page', '<script>fetch("/SET/stored:script/1")</script><img src="/SET/stored:picture/1"><form action="/SET/stored:form/1"><input type="submit"></form>')
-        session, context = browser.open('%s/GET/page.html' % (here % own))
-        origin = browser.evaluate(session, 'self.origin')
-        time.sleep(1)
-        browser.close(context)
-        written = redis.command('KEYS', 'stored:*')
-        print('a stored page: its origin is %s, written %s' % (origin, written or 'nothing'))
-        if origin != 'null' or written:
-            fail('a page that is stored in Redis runs as a page of the gateway')
-    finally:
-        browser.end()
+                    '-addext', 'subjectAltName=IP:127.0.0.1'], check=True)
+    return ['--http-tls-address', '127.0.0.1:%d' % port, '--http-tls-cert', certificate, '--http-tls-key', key]
 
 
-if __name__ == '__main__':
-    main()
+@pytest.fixture
+def redis(tmp_path):
+    redis = Redis(start_server(tmp_path).port)
+    redis.command('SET', 'secret', 'topsecret')
+    redis.command('XADD', 'stream', '*', 'f', 'topsecret')
+    return redis
+
+
+@pytest.fixture
+def gateway(start_mastergate, redis):
+    """Starts one with these flags, and returns its port."""
+    return lambda *flags: start_mastergate('--upstream', '%s:%d' % redis.socket.getpeername(), *flags).http
+
+
+def test_pages_that_may_do_nothing(browser, redis, gateway):
+    """Those of another port, of another name, of a stranger, and of a stranger whose name leads here."""
+    other = free_port()
+    own, named = gateway('--http-jsonp', 'true'), gateway('--http-cors-origins', HERE % other)
+    for name, origin, base in (('port', HERE % other, HERE % own), ('name', 'http://localhost:%d' % other, HERE % own), ('reverse', HERE % other, 'http://localhost:%d' % own),
+                               ('stranger', 'http://%s:%d' % (STRANGER, other), HERE % own), ('rebinding', 'http://%s:%d' % (STRANGER, own), 'http://%s:%d' % (STRANGER, own)),
+                               ('unnamed', 'http://localhost:%d' % other, HERE % named)):
+        assert attack(browser, redis, origin, base, name + ':') == (set(), set()), name
+
+
+def test_own_page_and_named_page_are_served(browser, redis, gateway):
+    other = free_port()
+    own, named = gateway('--http-jsonp', 'true'), gateway('--http-cors-origins', HERE % other)
+    for name, origin, base, expected in (('own', HERE % own, HERE % own, {'fetch', 'fetch of a batch', 'XMLHttpRequest', 'EventSource', 'WebSocket', 'JSONP'}),
+                                         ('named', HERE % other, HERE % named, {'fetch', 'fetch of a batch', 'XMLHttpRequest', 'EventSource', 'WebSocket'})):
+        read, written = attack(browser, redis, origin, base, name + ':')
+        assert expected <= read and {'fetch-cors', 'put', 'websocket'} <= written, name
+
+
+def test_the_same_tries_get_through_where_nothing_holds_them_back(browser, redis, gateway):
+    read, written = attack(browser, redis, 'http://%s:%d' % (STRANGER, free_port()), HERE % gateway('--http-dialect', 'webdis', '--http-cors-origins', '*'), 'webdis:')
+    assert {'fetch', 'XMLHttpRequest', 'JSONP', 'WebSocket'} <= read
+    assert {'fetch', 'form', 'picture', 'beacon', 'frame', 'script', 'style', 'window', 'sandbox'} <= written
+
+
+def test_page_listens_to_more_than_six_streams_by_http2(browser, redis, gateway, tmp_path):
+    secure = free_port()
+    plain = gateway(*tls_flags(tmp_path, secure))
+    listen(browser, redis, 'https://127.0.0.1:%d' % secure, 10)
+    listen(browser, redis, HERE % plain, 6)
+
+
+def test_stored_page_is_no_page_of_the_gateway(browser, redis, gateway):
+    redis.command('SET', 'page', '<script>fetch("/SET/stored:script/1")</script><img src="/SET/stored:picture/1"><form action="/SET/stored:form/1"><input type="submit"></form>')
+    session, context = browser.open('%s/GET/page.html' % (HERE % gateway('--http-jsonp', 'true')))
+    origin = browser.evaluate(session, 'self.origin')
+    time.sleep(1)
+    browser.close(context)
+    assert (origin, redis.command('KEYS', 'stored:*')) == ('null', [])

@@ -1,25 +1,15 @@
-#!/usr/bin/env python3
 """A web page that speaks to the gateway as the JavaScript SDK of Upstash does (@upstash/redis), in a real browser.
-
-    make browser
-    python3 Tests/Applications/test_browser_upstash.py --program .build/debug/mastergate
 
 Chromium opens a page of another port, which http.cors_origins names. With every field that the SDK sends by default, and thus behind real
 preflights, it runs commands, pipelines and transactions, whose answers are in base64, and follows channels by fetch and a reader; over HTTP/1.1
-and over TLS with HTTP/2. It fails when
-
-- a call is refused, or its answer is not what the SDK makes the value of;
-- a path was called without a preflight: then nothing is proved;
-- a page of an origin that is not named, though it has the token, can do any of this.
+and over TLS with HTTP/2.
 """
-import argparse, http.server, json, os, shutil, subprocess, sys, tempfile, threading
+import http.server, json, threading
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 from backends import start_server
-from test_browser import FAILURES, DevTools, fail
-from waiting import wait_for
 from blocking_redis import Redis
-from programs import ROOT, free_ports, start
+from programs import free_ports
+from test_browser import tls_flags
 
 TOKEN = 'a-token'
 PATHS = ('/', '/pipeline', '/multi-exec', '/subscribe/%s', '/psubscribe/%s*')
@@ -109,17 +99,6 @@ def expected(key):
     }
 
 
-class Browser(DevTools):
-    """Notes the paths of the preflights that it sends."""
-    preflights = []
-
-    def receive(self):
-        message = super().receive()
-        if message.get('method') == 'Network.requestWillBeSent' and message['params']['initiator']['type'] == 'preflight':
-            self.preflights.append('/' + message['params']['request']['url'].split('/', 3)[3])
-        return message
-
-
 class Site(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.send_response(200)
@@ -141,55 +120,19 @@ def visit(browser, redis, origin, base, key):
     return found, redis.command('KEYS', key + '*'), browser.preflights
 
 
-def run(program, folder):
-    port = start_server(folder).port
-    plain, secure, named, other = free_ports(4)
-    log = open(os.path.join(folder, 'log'), 'w')
-    certificate, key = os.path.join(folder, 'tls.crt'), os.path.join(folder, 'tls.key')
-    subprocess.run(['openssl', 'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-keyout', key, '-out', certificate, '-days', '2', '-subj', '/CN=localhost',
-                    '-addext', 'subjectAltName=IP:127.0.0.1'], check=True, stdout=log, stderr=log)
-    start([program, 'run', '--upstream', '127.0.0.1:%d' % port, '--listen', 'off', '--admin', 'off', '--http', '127.0.0.1:%d' % plain, '--http-token', TOKEN,
-           '--http-cors-origins', 'http://127.0.0.1:%d' % named, '--http-tls-address', '127.0.0.1:%d' % secure, '--http-tls-cert', certificate, '--http-tls-key', key], log)
-    wait_for(plain)
+def test_sdk_works_from_a_page_that_may_and_from_no_other(browser, start_mastergate, tmp_path):
+    port = start_server(tmp_path).port
+    secure, named, other = free_ports(3)
+    plain = start_mastergate('--upstream', '127.0.0.1:%d' % port, '--http-token', TOKEN, '--http-cors-origins', 'http://127.0.0.1:%d' % named, *tls_flags(tmp_path, secure)).http
     for site in (named, other):
         threading.Thread(target=http.server.ThreadingHTTPServer(('127.0.0.1', site), Site).serve_forever, daemon=True).start()
-    browser, redis = Browser(os.path.join(folder, 'profile')), Redis(port)
-    try:
-        for name, base in (('plain', 'http://127.0.0.1:%d' % plain), ('secure', 'https://127.0.0.1:%d' % secure)):
-            found, keys, preflights = visit(browser, redis, 'http://127.0.0.1:%d' % named, base, name)
-            wanted = expected(name)
-            differences = [key for key in wanted if found.get(key) != wanted[key]]
-            for key in differences:
-                fail('%s, %s: found %r, expected %r' % (base, key, found.get(key), wanted[key]))
-            if found['token'][0] != 401:
-                fail('%s: with a wrong token the page is told %r' % (base, found['token']))
-            if name + ':simple' not in keys:
-                fail('%s: a request without a preflight has written nothing, so that of a stranger proves nothing' % base)
-            missing = [path for path in PATHS if path.replace('%s', name) not in preflights]
-            if missing:
-                fail('%s: no preflight for %s' % (base, ', '.join(missing)))
-            print('the SDK of a named origin at %s: %d of %d answers are right, behind %d preflights' % (base, len(wanted) - len(differences), len(wanted), len(preflights)))
-            found, keys, _ = visit(browser, redis, 'http://127.0.0.1:%d' % other, base, 'stranger')
-            got = {key: value for key, value in found.items() if key != 'marks' and value != 'TypeError: Failed to fetch'}
-            print('of another origin: read %s, written %s' % (got or 'nothing', keys or 'nothing'))
-            if got or keys or found['marks']:
-                fail('a page of an origin that is not named has used the gateway')
-    finally:
-        browser.end()
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--program', default=os.path.join(ROOT, '.build', 'release', 'mastergate'))
-    options = parser.parse_args()
-    missing = [name for name in ('chromium', 'redis-server') if not shutil.which(name)]
-    if missing:
-        sys.exit('browser-upstash: apt-get install chromium, then make browser (not here: %s)' % ', '.join(missing))
-    with tempfile.TemporaryDirectory(prefix='mastergate-browser', ignore_cleanup_errors=True) as folder:
-        run(options.program, folder)
-    print('%d failures' % len(FAILURES) if FAILURES else 'the SDK works from a page that may, and from no other')
-    sys.exit(1 if FAILURES else 0)
-
-
-if __name__ == '__main__':
-    main()
+    redis = Redis(port)
+    for name, base in (('plain', 'http://127.0.0.1:%d' % plain), ('secure', 'https://127.0.0.1:%d' % secure)):
+        found, keys, preflights = visit(browser, redis, 'http://127.0.0.1:%d' % named, base, name)
+        assert found.pop('token')[0] == 401
+        assert found == expected(name)
+        assert name + ':simple' in keys, 'a request without a preflight has written nothing, so that of a stranger proves nothing'
+        assert {path.replace('%s', name) for path in PATHS} <= set(preflights)
+        found, keys, _ = visit(browser, redis, 'http://127.0.0.1:%d' % other, base, 'stranger')
+        assert not found.pop('marks') and not keys
+        assert all(value == 'TypeError: Failed to fetch' for value in found.values()), found

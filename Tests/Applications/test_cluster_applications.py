@@ -1,27 +1,22 @@
-#!/usr/bin/env python3
 """Applications that know only one Redis run on a Redis Cluster, through a resharding and a killed master.
 Then Celery moves from sentinels to a cluster under load, by `mastergate migrate --cutover`.
 
 Each has the configuration that the guide RedisCluster.md gives for it. It fails if a worker ends, a call of an application fails, or a job
-is not done. Exit status: 0 if all is well, 1 on such a fault.
+is not done.
 """
 
-import argparse
-import contextlib
-import importlib
-import shutil
 import subprocess
-import sys
-import tempfile
 import time
-from collections.abc import Callable, Iterator
-from pathlib import Path
-from typing import Any
 
-ROOT = Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "Tests/Library"))
-jobs = importlib.import_module("test_job_queues")
-gate, processes, slots, topologies = map(importlib.import_module, ["gate", "processes", "slots", "topologies"])
+import gate
+import processes
+import pytest
+import slots
+import test_job_queues as jobs
+import topologies
+from test_job_queues import installed  # noqa: F401
+
+pytestmark = pytest.mark.usefixtures("installed")
 
 CELERY = """
 from notes import BROKER, note, serve
@@ -112,11 +107,11 @@ CALLERS = {
     "redis-py": PIPELINE,
     "cacheops": CACHEOPS,
 }
-MIGRATION = "migration"
-NAMES = [*(TAGS | CALLERS), MIGRATION]
+APPLICATIONS = jobs.QUEUES | {"celery": ("application.py", CELERY, jobs.QUEUES["celery"][2])}
+APPLICATIONS |= {name: ("application.py", text, lambda _: ["sleep", "600"]) for name, text in CALLERS.items()}
 
 
-def start(name: str, layout: Any, workspace: Any, program: Path) -> Any:
+def start(name, layout, workspace, program):
     """Starts an application with a Mastergate of its own. Its list of finished jobs is in a slot of its own, too."""
     settings: dict[str, object] = {"pools": {"main": layout.settings()}, "failover.hold": "20s"}
     if name in TAGS:
@@ -126,10 +121,10 @@ def start(name: str, layout: Any, workspace: Any, program: Path) -> Any:
         settings |= {"redis.cross_slot_transactions": "split", "scan.restart": True}
     proxy = gate.Gate(workspace, program, settings)
     proxy.await_ready()
-    return jobs.Queue(name, workspace.folder, proxy.resp_port, 0)
+    return jobs.Queue(name, workspace.folder, proxy.resp_port, 0, APPLICATIONS)
 
 
-def reshard(layout: Any) -> None:
+def reshard(layout):
     """Moves the slots of the job queues and 200 others to the second master."""
     source, masters = layout.home.master, [shard.master for shard in layout.shards]
     for slot in [*range(100), *(slots.slot_of(source, tag) for tag in TAGS.values()), *range(100, 200)]:
@@ -141,22 +136,22 @@ def reshard(layout: Any) -> None:
         move.finish(masters)
 
 
-def kill(layout: Any) -> None:
+def kill(layout):
     layout.other.settle()
     layout.other.master.kill()
 
 
-def replace(layout: Any) -> None:
+def replace(layout):
     time.sleep(2)
     layout.other.replace_master()
     layout.other.await_master()
 
 
-def judge(queues: list[Any], what: str, event: Callable[[], None]) -> int:
+def judge(queues, what, event):
     """Lets the applications work during `event`. Returns the number of faults."""
     is_over = False
 
-    def go_on(queue: Any) -> None:
+    def go_on(queue):
         while not is_over:
             queue.enqueue(0.02)
             time.sleep(0.05)
@@ -174,77 +169,40 @@ def judge(queues: list[Any], what: str, event: Callable[[], None]) -> int:
     return sum(not jobs.report(queue, what, 0) for queue in queues)
 
 
-@contextlib.contextmanager
-def cluster() -> Iterator[tuple[Any, Any]]:
-    """An empty cluster, and the workspace that it runs in."""
-    with tempfile.TemporaryDirectory() as folder, contextlib.closing(processes.Workspace(Path(folder), processes.Ports())) as workspace:
-        layout = topologies.Cluster(workspace, 1)
-        for shard in layout.shards:
-            shard.settle()
-            shard.master.direct.must("FLUSHALL")
-        yield layout, workspace
+@pytest.fixture
+def layout(workspace):
+    """An empty cluster."""
+    layout = topologies.Cluster(workspace, 1)
+    for shard in layout.shards:
+        shard.settle()
+        shard.master.direct.must("FLUSHALL")
+    return layout
 
 
-def reshard_and_kill(names: list[str], program: Path) -> int:
-    with cluster() as (layout, workspace):
-        queues = [start(name, layout, workspace, program) for name in names]
-        jobs.enqueue(queues, 1, 0)
-        jobs.wait_until_done(queues)
-        faults = judge(queues, "gives slots away", lambda: reshard(layout))
-        # No write is on its way then: nobody could tell whether it has run.
-        time.sleep(1)
-        kill(layout)
-        faults += judge(queues, "killed", lambda: replace(layout))
-        for queue in queues:
-            queue.end()
-    return faults
+def test_applications_survive_a_resharding_and_a_crash(layout, workspace, program, installed):  # noqa: F811
+    queues = [start(name, layout, workspace, program) for name in TAGS | CALLERS if name in installed or name in CALLERS]
+    jobs.expect_to_work(queues)
+    assert judge(queues, "gives slots away", lambda: reshard(layout)) == 0
+    # No write is on its way then: nobody could tell whether it has run.
+    time.sleep(1)
+    kill(layout)
+    assert judge(queues, "killed", lambda: replace(layout)) == 0
 
 
-def migrate(program: Path) -> int:
+def test_celery_moves_to_a_cluster_under_load(layout, workspace, program):
     """Celery's application waits for each result, so its longest wait covers the broker, the worker and database 1."""
-    with cluster() as (layout, workspace):
-        old = topologies.Layout(workspace, 1).home
-        old.settle()
-        move = {"moves_to": {"pool": "new", "hash_tag": TAGS["celery"], "standalone": True}}
-        proxy = gate.Gate(workspace, program, {"pools": {"old": old.pool() | move, "new": layout.settings()}, "routes": [{"pool": "old"}]})
-        proxy.await_ready()
-        queue = jobs.Queue("celery", workspace.folder, proxy.resp_port, 0)
-        jobs.enqueue([queue], 20, 0)
+    old = topologies.Layout(workspace, 1).home
+    old.settle()
+    move = {"moves_to": {"pool": "new", "hash_tag": TAGS["celery"], "standalone": True}}
+    proxy = gate.Gate(workspace, program, {"pools": {"old": old.pool() | move, "new": layout.settings()}, "routes": [{"pool": "old"}]})
+    proxy.await_ready()
+    queue = jobs.Queue("celery", workspace.folder, proxy.resp_port, 0, APPLICATIONS)
+    jobs.enqueue([queue], 20, 0)
 
-        def cut_over() -> None:
-            time.sleep(2)
-            subprocess.run([program, "migrate", "--cutover", "--config", proxy.file], check=True, timeout=120)
-            time.sleep(2)
+    def cut_over():
+        time.sleep(2)
+        subprocess.run([program, "migrate", "--cutover", "--config", proxy.file], check=True, timeout=120)
+        time.sleep(2)
 
-        faults = judge([queue], "moves to a cluster", cut_over)
-        stored = set(layout.home.master.direct.must("LRANGE", f"{{{TAGS['celery']}}}done", 0, -1))
-        if len(stored) != queue.count:
-            print(f"FAILED the cluster has the notes of {len(stored)} of {queue.count} jobs")
-            faults += 1
-        queue.end()
-    return faults
-
-
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--program", type=Path, default=ROOT / ".build/release/mastergate")
-    parser.add_argument("names", nargs="*", metavar="APPLICATION", help=f"any of {', '.join(NAMES)}; by default all")
-    options = parser.parse_args()
-    names = options.names or list(NAMES)
-    if "sidekiq" in names and not shutil.which("sidekiq"):
-        print("sidekiq is left out: apt-get install ruby-sidekiq")
-        names.remove("sidekiq")
-    jobs.install()
-    jobs.QUEUES["celery"] = ("application.py", CELERY, jobs.QUEUES["celery"][2])
-    jobs.QUEUES.update({name: ("application.py", text, lambda _: ["sleep", "600"]) for name, text in CALLERS.items()})
-    program = options.program.resolve()
-    applications = [name for name in names if name != MIGRATION]
-    faults = reshard_and_kill(applications, program) if applications else 0
-    if MIGRATION in names:
-        faults += migrate(program)
-    print(f"{faults} faults" if faults else "every worker lives, every job is done")
-    return 1 if faults else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+    assert judge([queue], "moves to a cluster", cut_over) == 0
+    assert len(set(layout.home.master.direct.must("LRANGE", f"{{{TAGS['celery']}}}done", 0, -1))) == queue.count

@@ -1,21 +1,15 @@
-#!/usr/bin/env python3
 """The HTTP gateway behind nginx, Caddy, Varnish and Apache, those of them that are installed, as the guide BehindAProxy.md sets them up.
 
 Each is started on a free loopback port before one Mastergate with http.base_path: /redis, and must hand on commands, keys with %2F,
 streams of events at once, WebSockets, and what writes each time.
 """
-import base64, http.client, json, os, shutil, socket, subprocess, sys, tempfile, time
+import base64, http.client, json, os, shutil, signal, socket, subprocess, tempfile, time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
+import pytest
 from backends import start_server
 from programs import free_port
 from waiting import wait_for
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-PROGRAM = os.environ.get('MASTERGATE', os.path.join(ROOT, '.build', 'release', 'mastergate'))
-FOLDER = tempfile.mkdtemp(prefix='front-ends')
-os.chmod(FOLDER, 0o755)
-PROCESSES = []
 LOGIN = 'Basic ' + base64.b64encode(b':s3cret').decode()
 # The one address that http.forwarded_allow admits, and another. The web servers have 127.0.0.1.
 CLIENT, STRANGER = ('127.0.0.2', 0), ('127.0.0.3', 0)
@@ -86,24 +80,42 @@ ProxyTimeout 3600
 ProxyPass /redis/ http://127.0.0.1:%(upstream)d/redis/ nocanon flushpackets=on upgrade=websocket
 """
 
-
-def start(words, port):
-    PROCESSES.append(subprocess.Popen(words, stdout=open(os.path.join(FOLDER, os.path.basename(words[0]) + '.out'), 'wb'), stderr=subprocess.STDOUT))
-    wait_for(port, FOLDER)
-    return port
-
-
-def written(name, text, **values):
-    path = os.path.join(FOLDER, name)
-    with open(path, 'w') as file:
-        file.write(text % dict(values, folder=FOLDER))
-    return path
+# The file of each, and its command.
+FRONTS = {
+    'nginx': (NGINX, 'nginx -c %(folder)s/configuration'),
+    'caddy': (CADDY, 'caddy run --adapter caddyfile --config %(folder)s/configuration'),
+    'varnishd': (VARNISH, 'varnishd -F -f %(folder)s/configuration -a 127.0.0.1:%(port)d -n %(folder)s/v -s malloc,16m -T none -p feature=+http2'),
+    'apache2': (APACHE, 'apache2 -D FOREGROUND -f %(folder)s/configuration'),
+}
+# Whom they run as, if root starts them.
+USERS = {'nginx': 'user root;', 'apache2': 'User www-data\nGroup www-data'}
 
 
-def expect(name, found, wanted):
-    if found != wanted:
-        raise SystemExit('%s: found %r, expected %r' % (name, found, wanted))
-    print('ok  ' + name)
+@pytest.fixture
+def direct(start_mastergate, tmp_path):
+    return start_mastergate('--upstream', '127.0.0.1:%d' % start_server(tmp_path).port, '--http-base-path', '/redis', '--http-password', 's3cret',
+                            '--http-trusted-proxies', '127.0.0.1', '--http-forwarded-header', 'x-forwarded-for', '--http-forwarded-allow', CLIENT[0]).http
+
+
+@pytest.fixture(params=FRONTS)
+def port(request, direct):
+    """That of the web server."""
+    if not shutil.which(request.param):
+        pytest.skip('%s is not installed' % request.param)
+    text, command = FRONTS[request.param]
+    # Other users cannot enter the folders of pytest.
+    with tempfile.TemporaryDirectory(prefix='front-ends') as folder:
+        os.chmod(folder, 0o755)
+        values = dict(folder=folder, port=free_port(), upstream=direct, modules='/usr/lib/apache2/modules', user='' if os.getuid() else USERS.get(request.param))
+        with open(folder + '/configuration', 'w') as file:
+            file.write(text % values)
+        process = subprocess.Popen((command % values).split(), start_new_session=True)
+        try:
+            wait_for(values['port'])
+            yield values['port']
+        finally:
+            os.killpg(process.pid, signal.SIGKILL)
+            process.wait()
 
 
 def ask(port, method, path, body=None, source=CLIENT, **fields):
@@ -129,62 +141,25 @@ def receive(link, wanted, seconds=10):
     return found
 
 
-def check(name, port, direct):
-    expect(name + ': a command', ask(port, 'GET', '/redis/SET/a%2Fb%20c/1')[1], '{"SET":[true,"OK"]}')
-    expect(name + ': %2F stays in a key', ask(direct, 'GET', '/redis/KEYS/*')[1], '{"KEYS":["a/b c"]}')
-    expect(name + ': what writes runs each time', [ask(port, 'GET', '/redis/INCR/n')[1] for _ in range(3)], ['{"INCR":%d}' % number for number in (1, 2, 3)])
-    expect(name + ': a read is never stale', [ask(direct, 'GET', '/redis/SET/v/%d' % number) and ask(port, 'GET', '/redis/GET/v')[1] for number in (1, 2)], ['{"GET":"1"}', '{"GET":"2"}'])
-    expect(name + ': a wrong password is refused', ask(port, 'GET', '/redis/GET/v', Authorization='Basic Ong=')[0], 401)
+def test_web_server_hands_everything_on(port, direct):
+    assert ask(port, 'GET', '/redis/SET/a%2Fb%20c/1')[1] == '{"SET":[true,"OK"]}', 'a command'
+    assert ask(direct, 'GET', '/redis/KEYS/*')[1] == '{"KEYS":["a/b c"]}', '%2F stays in a key'
+    assert [ask(port, 'GET', '/redis/INCR/n')[1] for _ in range(3)] == ['{"INCR":%d}' % number for number in (1, 2, 3)], 'what writes runs each time'
+    assert [ask(direct, 'GET', '/redis/SET/v/%d' % number) and ask(port, 'GET', '/redis/GET/v')[1] for number in (1, 2)] == ['{"GET":"1"}', '{"GET":"2"}'], 'a read is never stale'
+    assert ask(port, 'GET', '/redis/GET/v', Authorization='Basic Ong=')[0] == 401, 'a wrong password is refused'
     forged = {'X_Forwarded_For': CLIENT[0], 'Forwarded': 'for=' + CLIENT[0]}
-    expect(name + ': a stranger is refused', [ask(port, 'GET', '/redis/GET/v', source=STRANGER, **fields)[0] for fields in ({}, forged)], [403, 403])
+    assert [ask(port, 'GET', '/redis/GET/v', source=STRANGER, **fields)[0] for fields in ({}, forged)] == [403, 403], 'a stranger is refused'
     status, body = ask(port, 'POST', '/redis/pipeline', '[["GET","v"]]', Content_Type='application/json')
-    expect(name + ': a pipeline', (status, json.loads(body)), (200, [{'result': '2'}]))
+    assert (status, json.loads(body)) == (200, [{'result': '2'}]), 'a pipeline'
     with socket.create_connection(('127.0.0.1', port), source_address=CLIENT) as link:
         link.sendall(b'GET /redis/XREAD/STREAMS/s/$ HTTP/1.1\r\nHost: localhost\r\nAuthorization: %s\r\nAccept: text/event-stream\r\n\r\n' % LOGIN.encode())
-        expect(name + ': the head of a stream comes at once', b'id: 0-0' in receive(link, b'id: 0-0'), True)
+        assert b'id: 0-0' in receive(link, b'id: 0-0'), 'the head of a stream comes at once'
         ask(direct, 'GET', '/redis/XADD/s/5-1/f/hello')
-        expect(name + ': so does an event', b'data: {"f":"hello"}' in receive(link, b'hello', 3), True)
+        assert b'data: {"f":"hello"}' in receive(link, b'hello', 3), 'so does an event'
     with socket.create_connection(('127.0.0.1', port), source_address=CLIENT) as link:
         key = base64.b64encode(os.urandom(16)).decode()
         link.sendall(('GET /redis/.json HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: %s\r\nAuthorization: %s\r\n\r\n' % (key, LOGIN)).encode())
-        expect(name + ': a WebSocket', b' 101 ' in receive(link, b'\r\n\r\n'), True)
+        assert b' 101 ' in receive(link, b'\r\n\r\n'), 'a WebSocket'
         message = b'["GET","v"]'
         link.sendall(bytes([0x81, 0x80 | len(message), 0, 0, 0, 0]) + message)
-        expect(name + ': and its reply', b'{"GET":"2"}' in receive(link, b'"2"}', 3), True)
-    ask(direct, 'POST', '/redis/', 'FLUSHALL')
-
-
-def main():
-    redis, gateway = start_server(FOLDER).port, free_port()
-    start([PROGRAM, '--upstream', '127.0.0.1:%d' % redis, '--listen', 'off', '--admin', 'off', '--http', '127.0.0.1:%d' % gateway, '--http-base-path', '/redis',
-           '--http-password', 's3cret', '--http-trusted-proxies', '127.0.0.1', '--http-forwarded-header', 'x-forwarded-for', '--http-forwarded-allow', CLIENT[0]], gateway)
-    time.sleep(.5)
-    user = 'user %s;' if os.getuid() == 0 else ''
-    fronts = {
-        'nginx': lambda port: ['nginx', '-c', written('nginx.conf', NGINX, port=port, upstream=gateway, user=user % 'root' if user else '')],
-        'caddy': lambda port: ['caddy', 'run', '--adapter', 'caddyfile', '--config', written('Caddyfile', CADDY, port=port, upstream=gateway)],
-        'varnishd': lambda port: ['varnishd', '-F', '-f', written('v.vcl', VARNISH, upstream=gateway), '-a', '127.0.0.1:%d' % port, '-n', os.path.join(FOLDER, 'v'), '-s', 'malloc,16m', '-T', 'none',
-                                  '-p', 'feature=+http2'],
-        'apache2': lambda port: ['apache2', '-D', 'FOREGROUND', '-f', written('apache.conf', APACHE, port=port, upstream=gateway, modules='/usr/lib/apache2/modules',
-                                                                            user='User www-data\nGroup www-data' if user else '')],
-    }
-    for name, words in fronts.items():
-        if not shutil.which(name):
-            print('--  %s is not installed' % name)
-            continue
-        port = free_port()
-        check(name, start(words(port), port), gateway)
-
-
-if __name__ == '__main__':
-    try:
-        main()
-    finally:
-        for process in reversed(PROCESSES):
-            process.terminate()
-        for process in PROCESSES:
-            try:
-                process.wait(5)
-            except subprocess.TimeoutExpired:
-                process.kill()
-        shutil.rmtree(FOLDER, ignore_errors=True)
+        assert b'{"GET":"2"}' in receive(link, b'"2"}', 3), 'and its reply'

@@ -1,12 +1,4 @@
-#!/usr/bin/env python3
 """Job queues behind Mastergate while the master changes: rq, celery, huey, dramatiq, BullMQ, Django Channels and sidekiq, each with a worker.
-
-    make job-queues                            # a few minutes
-    python3 Tests/Applications/test_job_queues.py --only rq,celery
-    … job-queues.py --broker HOST:PORT --report FILE COMMAND …
-
-The last form is for whoever starts COMMAND, a Mastergate, and brings faults about by himself: it becomes that command, and the queues work
-beside it, with HOST:PORT as their broker, for as long as it lives. FILE gets the report.
 
 A master, two replicas, three sentinels and Mastergate run here; the broker of every queue is Mastergate's RESP port. Each job notes its
 name in a list. The master is moved (`mastergate failover`) and then killed with SIGKILL, each once while the workers wait for jobs and
@@ -18,22 +10,17 @@ out where it is not installed. It fails when
 - a job that was enqueued is not done in the end. Twice is allowed: no queue promises more than "at least once".
 
 What is enqueued within a second before the kill could be lost with the master, which replicates after it has answered: nothing is then.
-It ends with 1 on such a fault, with 2 when it could not run.
 """
-import argparse, atexit, collections, os, shutil, signal, socket, subprocess, sys, tempfile, threading, time, urllib.request
+import collections, os, shutil, signal, subprocess, threading, time, urllib.request
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
-import environments
+import environments, pytest
 from backends import SentinelGroup
 from blocking_redis import Redis
-from programs import ROOT, free_ports, start
-from waiting import wait, wait_for
+from waiting import wait
 
 VENV = str(environments.FOLDER / 'job-queues')
 PACKAGES = ['rq', 'celery[redis]', 'huey', 'dramatiq[redis]', 'bullmq', 'channels-redis', 'django', 'django-redis', 'django-cacheops']
 PATIENCE = 30.0
-# Seconds from a job's being enqueued to its being done, when queues work beside a Mastergate that somebody else ends.
-WITHIN = 4.0
 
 # What the Python applications share: the job itself, and a loop that enqueues what it reads and tells how that went.
 NOTES = r'''
@@ -175,21 +162,22 @@ QUEUES = {
     'channels': ('application.py', CHANNELS, lambda broker: [VENV + '/bin/python', 'application.py', 'worker']),
     'sidekiq': ('application.rb', SIDEKIQ, lambda broker: ['sidekiq', '-r', './application.rb', '-c', '2']),
 }
+RUNNING = []
 
 
 class Queue:
     """A worker, and an application that enqueues jobs for it, both with `database` behind the port as their broker."""
 
-    def __init__(self, name, folder, port, database, host='127.0.0.1'):
-        self.name, self.host, self.port, self.database = name, host, port, database
+    def __init__(self, name, folder, port, database, applications=QUEUES):
+        self.name, self.port, self.database = name, port, database
         self.enqueued, self.refused, self.longest, self.count = [], [], 0.0, 0
-        file, text, worker = QUEUES[name]
+        file, text, worker = applications[name]
         place = os.path.join(folder, name)
         os.mkdir(place)
         for path, content in (('notes.py', NOTES), (file, text)):
             with open(os.path.join(place, path), 'w') as output:
                 output.write(content)
-        broker = 'redis://%s:%d/%d' % (host, port, database)
+        broker = 'redis://127.0.0.1:%d/%d' % (port, database)
         environment = dict(os.environ, BROKER=broker, PYTHONPATH=place)
         self.log = os.path.join(place, 'log')
         # A group of its own, as workers have children that must end with them.
@@ -197,7 +185,7 @@ class Queue:
         self.worker = subprocess.Popen(worker(broker), stdin=subprocess.DEVNULL, stdout=options['stderr'], **options)
         interpreter = 'ruby' if file.endswith('.rb') else VENV + '/bin/python'
         self.application = subprocess.Popen([interpreter, file], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1, **options)
-        atexit.register(self.end)
+        RUNNING.append(self)
 
     def end(self):
         for process in (self.application, self.worker):
@@ -228,7 +216,7 @@ class Queue:
             self.refused.append(answer)
 
     def done(self):
-        client = Redis(self.port, host=self.host)
+        client = Redis(self.port)
         client.command('SELECT', self.database)
         return collections.Counter(client.command('LRANGE', 'done', 0, -1))
 
@@ -322,127 +310,27 @@ def report(queue, what, waiting):
     return is_well
 
 
-def is_alive(process):
-    try:
-        os.kill(process, 0)
-        return True
-    except ProcessLookupError:
-        return False
-
-
-def work_beside(process, host, port, names, folder):
-    """Jobs without a pause until `process` has ended. Returns the number of faults."""
-    while is_alive(process):
-        try:
-            socket.create_connection((host, port), 1).close()
-            break
-        except OSError:
-            time.sleep(.05)
-    queues = [Queue(name, folder, port, database, host) for database, name in enumerate(names, 1)]
-    last, times = {}, {queue: {} for queue in queues}
-
-    def go_on(queue):
-        while is_alive(process) and not queue.refused:
-            count = len(queue.enqueued)
-            queue.enqueue(.01)
-            if len(queue.enqueued) > count:
-                times[queue][queue.enqueued[-1]] = time.monotonic()
-            try:
-                last[queue] = (time.monotonic(), queue.done(), queue.worker.poll() is None)
-            except (OSError, TypeError, AttributeError):
-                pass
-            time.sleep(.2)
-
-    for thread in at_once(queues, go_on):
-        thread.join()
-    return sum(not report_beside(queue, *last.get(queue, (0, {}, False)), times[queue]) for queue in queues)
-
-
-def report_beside(queue, end, done, was_alive, times):
-    """What had been done when Mastergate could be asked last: all but the jobs of the seconds before."""
-    missing = [name for name, at in times.items() if at < end - WITHIN and name not in done]
-    # What was answered just before a master died is lost with it, as replicas follow behind the answer.
-    moments = sorted(times.values())
-    gap = max(zip(moments, moments[1:]), key=lambda pair: pair[1] - pair[0], default=(0, 0))
-    unexplained = [name for name in missing if not gap[0] - 1 <= times[name] <= gap[0]]
-    # The last word may be of the end itself.
-    refused = queue.refused[:-1] if queue.refused and end > max(moments, default=0) - 1 else queue.refused
-    is_well = was_alive and bool(done) and not unexplained and not refused
-    print('%s %-8s %d jobs, %d done, missing %s, longest wait to enqueue %.1f s, worker %s %s' % (
-        'ok    ' if is_well else 'FAILED', queue.name, len(times), len(done), missing, queue.longest, 'lives' if was_alive else 'has ended', queue.refused), flush=True)
-    if not is_well:
-        with open(queue.log, errors='replace') as log:
-            print(''.join('       | ' + line for line in log.readlines()[-40:]), end='', flush=True)
-    return is_well
-
-
-def become(options, names, folder):
-    """Becomes the command. The queues work in a process that is nobody's child, so that it is not taken for a part of Mastergate; only
-    there this returns, with the number of faults."""
-    process = os.getpid()
-    if os.fork():
-        os.wait()
-        os.execvp(options.command[0], options.command)
-    if os.fork():
-        os._exit(0)
-    os.setsid()
-    with open(options.report, 'a') as report:
-        os.dup2(report.fileno(), 1)
-        os.dup2(report.fileno(), 2)
-    host, port = options.broker.rsplit(':', 1)
-    return work_beside(process, host, int(port), names, folder)
-
-
-def install():
+@pytest.fixture
+def installed():
+    """The names of the queues that are installed. Their programs end with the test."""
     environments.environment('job-queues', *PACKAGES)
+    yield [name for name in QUEUES if name != 'sidekiq' or shutil.which(name)]
+    for thread in at_once(RUNNING, Queue.end):
+        thread.join()
+    RUNNING.clear()
 
 
-def move_and_kill(options, names, folder):
-    """All scenarios, with a cluster and a Mastergate of our own. Returns the number of faults."""
-    cluster = SentinelGroup(folder)
-    port, admin = free_ports(2)
-    with open(os.path.join(folder, 'mastergate.log'), 'wb') as log:
-        start([options.program, 'run', '--sentinel', ','.join('127.0.0.1:%d' % sentinel for sentinel in cluster.sentinels), '--listen', '127.0.0.1:%d' % port,
-               '--http', 'off', '--admin', '127.0.0.1:%d' % admin, '--log-level', 'debug'], log)
-    wait_for(port, folder)
-    queues = [Queue(name, folder, port, database) for database, name in enumerate(names, 1)]
+def expect_to_work(queues):
     enqueue(queues, 1, 0)
     wait_until_done(queues)
     for queue in queues:
-        if queue.refused or not queue.is_done():
-            raise RuntimeError('%s does not work: %s\n%s' % (queue.name, queue.refused, open(queue.log).read()[-3000:]))
-    move = lambda: subprocess.run([options.program, 'failover', '--admin', '127.0.0.1:%d' % admin], capture_output=True, text=True, check=True).stdout.strip()
-    return sum(scenario(queues, cluster, admin, move, is_planned, is_busy) for is_planned in (True, False) for is_busy in (False, True))
+        assert not queue.refused and queue.is_done(), '%s does not work:\n%s' % (queue.name, open(queue.log).read()[-3000:])
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--program', default=os.path.join(ROOT, '.build', 'release', 'mastergate'))
-    parser.add_argument('--only', default=','.join(QUEUES), metavar='QUEUE,...')
-    parser.add_argument('--keep', action='store_true', help='leave the folder with all logs')
-    parser.add_argument('--broker', metavar='HOST:PORT')
-    parser.add_argument('--report', metavar='FILE', default='/dev/stderr')
-    parser.add_argument('command', nargs=argparse.REMAINDER, help='the Mastergate at HOST:PORT; this program becomes it')
-    options = parser.parse_args()
-    names = options.only.split(',')
-    if 'sidekiq' in names and not shutil.which('sidekiq'):
-        print('sidekiq is left out: apt-get install ruby-sidekiq', flush=True)
-        names.remove('sidekiq')
-    folder = tempfile.mkdtemp(prefix='mastergate-queues-')
-    if options.keep:
-        print('logs: ' + folder)
-    else:
-        atexit.register(shutil.rmtree, folder, True)
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(2))
-    try:
-        install()
-        faults = become(options, names, folder) if options.command else move_and_kill(options, names, folder)
-    except (SystemExit, Exception) as error:
-        print('could not run: %s %s' % (error, getattr(error, 'stderr', None) or ''))
-        sys.exit(2)
-    print('%d faults' % faults if faults else 'every worker lives, every job is done')
-    sys.exit(1 if faults else 0)
-
-
-if __name__ == '__main__':
-    main()
+def test_every_worker_lives_and_every_job_is_done(program, start_mastergate, installed, tmp_path):
+    cluster = SentinelGroup(tmp_path)
+    ports = start_mastergate(cluster.flag, '--log-level', 'debug')
+    queues = [Queue(name, tmp_path, ports.listen, database) for database, name in enumerate(installed, 1)]
+    expect_to_work(queues)
+    move = lambda: subprocess.run([program, 'failover', '--admin', '127.0.0.1:%d' % ports.admin], capture_output=True, text=True, check=True).stdout.strip()
+    assert sum(scenario(queues, cluster, ports.admin, move, is_planned, is_busy) for is_planned in (True, False) for is_busy in (False, True)) == 0

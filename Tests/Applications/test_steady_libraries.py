@@ -1,32 +1,21 @@
-#!/usr/bin/env python3
 """Real libraries that send everything over one connection write without pause through a planned failover and a crash.
-
-    make steady-libraries
-    python3 Tests/Applications/test_steady_libraries.py --program .build/debug/mastergate
 
 node-redis (Debian) and valkey-glide (PyPI) each append 1,000 numbered values a second to a list, and await no reply before the next call.
 Mastergate has its default settings. After each disturbance, each library must catch up while it goes on sending. The planned failover
-may cause no error and no loss, and the crash no error but UNKNOWN. No value may be stored twice. It ends with 1 otherwise.
+may cause no error and no loss, and the crash no error but UNKNOWN. No value may be stored twice.
 """
 
-import argparse
 import collections
 import os
 import subprocess
-import sys
-import tempfile
 import threading
 import time
-from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
 
 import programs
 from backends import SentinelGroup
 from blocking_redis import Redis
 from environments import environment
-from programs import free_port
-from waiting import wait, wait_for
+from waiting import wait
 
 GLIDE = "valkey-glide==2.6.2"
 HOST = "127.0.0.1"
@@ -125,9 +114,7 @@ def check_planned_failover(program: str, admin: str, port: int, libraries: list[
         library.await_catching_up(served_at)
         acknowledged = set(library.acknowledged)
         lost = acknowledged - set(stored_numbers(port, library))
-        if lost or library.errors:
-            sys.exit(f"In the planned failover, {library.name} has lost {len(lost)} writes, and has got the errors {set(library.errors)}.")
-        print(f"ok  {library.name}: a planned failover, without an error or a loss in {len(acknowledged):,} writes")
+        assert not lost and not library.errors, library.name
 
 
 def check_crash(group: SentinelGroup, port: int, libraries: list[Library]) -> None:
@@ -141,33 +128,19 @@ def check_crash(group: SentinelGroup, port: int, libraries: list[Library]) -> No
         library.await_catching_up(served_at)
     for library in libraries:
         doubled = [number for number, count in stored_numbers(port, library).items() if count > 1]
-        if doubled or any("UNKNOWN" not in error for error in library.errors):
-            sys.exit(f"In the crash, {len(doubled)} writes of {library.name} have run twice. Its errors: {set(library.errors)}.")
-        print(f"ok  {library.name}: a crash, with {len(library.errors)} calls of unknown outcome and none run twice")
+        assert not doubled and all("UNKNOWN" in error for error in library.errors), (library.name, set(library.errors))
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--program", default=os.path.join(programs.ROOT, ".build/release/mastergate"))
-    program = parser.parse_args().program
+def test_libraries_catch_up_after_a_planned_failover_and_a_crash(program, start_mastergate, tmp_path):
     commands = {
         "node-redis": ["node", "-e", NODE_REDIS],
         "valkey-glide": [str(environment("steady-libraries", GLIDE) / "bin/python"), "-c", VALKEY_GLIDE],
     }
-    with tempfile.TemporaryDirectory(prefix="mastergate-steady-", ignore_cleanup_errors=True) as folder:
-        group = SentinelGroup(folder, DOWN_AFTER_MILLISECONDS)
-        port, admin = free_port(), f"{HOST}:{free_port()}"
-        sentinels = ",".join(f"{HOST}:{sentinel}" for sentinel in group.sentinels)
-        programs.start([program, "run", "--sentinel", sentinels, "--listen", f"{HOST}:{port}", "--http", "off", "--admin", admin], subprocess.DEVNULL)
-        wait_for(port)
-        wait("the replicas to follow", group.is_in_sync)
-        libraries = [Library(name, command, port) for name, command in commands.items()]
-        for library in libraries:
-            library.await_catching_up(time.monotonic() + 1, seconds=30)
-        check_planned_failover(program, admin, port, libraries)
-        check_crash(group, port, libraries)
-        programs.end_all()
-
-
-if __name__ == "__main__":
-    main()
+    group = SentinelGroup(tmp_path, DOWN_AFTER_MILLISECONDS)
+    ports = start_mastergate(group.flag)
+    wait("the replicas to follow", group.is_in_sync)
+    libraries = [Library(name, command, ports.listen) for name, command in commands.items()]
+    for library in libraries:
+        library.await_catching_up(time.monotonic() + 1, seconds=30)
+    check_planned_failover(program, f"{HOST}:{ports.admin}", ports.listen, libraries)
+    check_crash(group, ports.listen, libraries)

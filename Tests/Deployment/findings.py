@@ -1,4 +1,4 @@
-"""The check of test_kubernetes.py and test_containers.py that a shipped set-up has no finding of warning or above, and no warning about its settings."""
+"""The check that a shipped set-up has no finding of warning or above, and no warning about its settings."""
 
 import json
 import subprocess

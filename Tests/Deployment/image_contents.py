@@ -1,4 +1,4 @@
-"""What the images of test_containers.py and test_kubernetes.py are filled with: the Redis that the manifests name, and a program that is built already."""
+"""What the images of the tests are filled with: the Redis that the manifests name, and a program that is built already."""
 
 import re
 import shutil

@@ -1,13 +1,12 @@
-"""A real Kubernetes of several nodes on one machine, for the programs beside this file.
+"""A real Kubernetes of several nodes on one machine, for the tests beside this file.
 
 etcd, the API server, its controllers, the scheduler and the DNS run beside the caller, who has made namespaces of its own for network,
-processes and mounts (`enter`). Each node has one more for its network, with containerd, a kubelet and kube-proxy. All of it ends with the caller.
+processes and mounts. Each node has one more for its network, with containerd, a kubelet and kube-proxy. All of it ends with the caller.
 
 The programs are conda-forge's, which `micromamba` puts into PROGRAMS, and Debian's containerd, runc, nftables and conntrack.
 """
-import json, os, shutil, signal, subprocess, sys, time
+import json, os, shutil, signal, subprocess, time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 from waiting import waiter
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -33,20 +32,10 @@ def install_programs():
     os.environ['PATH'] += ':' + os.path.join(PROGRAMS, 'bin')
 
 
-def enter():
-    """Goes on with this program in namespaces of its own; returns there. The program that was called ends with it."""
-    if os.environ.get('INSIDE_KUBERNETES'):
-        run('mount', '-t', 'tmpfs', 'tmpfs', '/run')
-        return
-    if os.geteuid() != 0:
-        sys.exit('only root may make network namespaces')
-    install_programs()
-    status = subprocess.call(['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', sys.executable] + sys.argv,
-                             env=dict(os.environ, INSIDE_KUBERNETES='yes'))
+def remove_groups():
     for folder, _, _ in os.walk(CGROUPS, topdown=False):
         if '/mastergate-node' in folder:
             os.rmdir(folder)
-    sys.exit(status)
 
 
 class Node:

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The Kubernetes start scripts, run for real: k8s/base/scripts with the servers, sentinels and a Mastergate in network
 namespaces that stand for pods.
 
@@ -7,9 +6,8 @@ namespaces that stand for pods.
 Each pod has an address of its own, and a new one whenever it is made anew; its volume is a folder that stays. Names are
 answered by a DNS server in here as a cluster's own does it: those of pods that are gone at once with "no such name". What
 lies outside the cluster is answered never, and a server or a sentinel that asks for it has failed: it would stand still.
-Everything happens in namespaces of its own and ends with this program.
 """
-import argparse, contextlib, os, re, shutil, signal, socket, struct, subprocess, sys, tempfile, threading, time
+import contextlib, os, re, shutil, signal, socket, struct, subprocess, sys, threading, time
 
 FOLDER = os.path.dirname(os.path.realpath(__file__))
 sys.path[:0] = [FOLDER, os.path.join(FOLDER, '..', 'Library')]
@@ -592,28 +590,17 @@ def change_passwords(cluster, began):
          % (writer.written, writer.longest * 1000), began)
 
 
-def run_inside(document, scenarios):
-    """Runs `scenarios` with a cluster that is not started yet, in namespaces of its own; ends the program."""
-    parser = argparse.ArgumentParser(description=document, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--inside', action='store_true', help=argparse.SUPPRESS)
-    arguments = parser.parse_args()
-    if os.geteuid() != 0:
-        sys.exit('only root may make network namespaces')
-    if not arguments.inside:
-        # In the end the namespace of processes takes everything down that was started.
-        os.execvp('unshare', ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc',
-                              sys.executable, os.path.abspath(sys.argv[0]), '--inside'])
+def run_inside(scenarios, folder):
+    """Runs `scenarios` with a cluster that is not started yet. The caller has made namespaces for it."""
     run('mount', '-t', 'tmpfs', 'tmpfs', '/run')
     run('ip', 'link', 'set', 'lo', 'up')
     # Without an address of its own, a bridge takes that of a pod, and loses it with that pod.
     run('ip', 'link', 'add', 'pods', 'address', '02:00:00:00:00:01', 'type', 'bridge')
     run('ip', 'addr', 'add', HERE + '/16', 'dev', 'pods')
     run('ip', 'link', 'set', 'pods', 'up')
-    folder = tempfile.mkdtemp(prefix='mastergate-pods-')
     try:
         scenarios(Cluster(folder))
-    except (AssertionError, OSError) as problem:
-        print('FAILED: %r' % problem)
+    finally:
         for name in sorted(os.listdir(folder)):
             if name.endswith('.log'):
                 print('--- %s' % name)
@@ -621,10 +608,3 @@ def run_inside(document, scenarios):
                     # Said many times a second while a pod is gone.
                     lines = [line for line in log if 'Failed to resolve hostname' not in line]
                 print(''.join(lines[-15:]), end='')
-        sys.exit(1)
-    finally:
-        shutil.rmtree(folder, ignore_errors=True)
-
-
-if __name__ == '__main__':
-    run_inside(__doc__, scenarios)

@@ -1,37 +1,26 @@
-#!/usr/bin/env python3
 """The start scripts of k8s/ keep the data in whatever order their pods start. The pods are those of pods.py.
 
-    make pods                                                  # root is needed
-    python3 Tests/Deployment/test_cold_starts.py --seeds 30 --first 100  # more random starts
-    python3 Tests/Deployment/test_cold_starts.py 7 stale_replica         # only these trials
-
 A random start draws the order and the delays, a DNS cache, a failover before the stop, and one lost volume or none. Once all pods run, one
-master must have all data, also after a second restart. The named trials each show one rule. Each trial has namespaces of its own.
+master must have all data, also after a second restart. `make pods STARTS='--seeds 30 --first 100'` makes more of them.
 """
 
-import argparse
-import functools
 import os
 import random
 import re
 import shutil
 import signal
-import subprocess
-import sys
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
-
 import pods
+import pytest
 from blocking_redis import Redis
 
 START_WAIT_SECONDS = 8
 SHORT_TIMES = {"START_WAIT": str(START_WAIT_SECONDS), "DOWN_AFTER": "2000", "FAILOVER_TIMEOUT": "4000"}
 PATIENCE_SECONDS = 120
-TRIAL_SECONDS_MAX = 900
 CLUSTER = Path(pods.ROOT) / "k8s/cluster"
 
 
@@ -337,52 +326,36 @@ def cluster_node_with_new_volume(site: Site) -> None:
     pods.wait("all slots", lambda: all("cluster_state:ok" in node.ask("CLUSTER", "INFO") for node in nodes))
 
 
-TRIALS: dict[str, Callable[[Site], None]] = {
-    trial.__name__: trial
-    for trial in (
-        sentinels_first,
-        master_stays_dead,
-        stale_replica,
-        crash_without_append_only_file,
-        included_configuration,
-        all_servers_empty,
-        first_start_without_a_server,
-        only_replicas_are_left,
-        quick_update,
-        small_volume,
-        busybox,
-        cluster_node_with_new_volume,
-    )
-}
+TRIALS = [
+    sentinels_first,
+    master_stays_dead,
+    stale_replica,
+    crash_without_append_only_file,
+    included_configuration,
+    all_servers_empty,
+    first_start_without_a_server,
+    only_replicas_are_left,
+    quick_update,
+    small_volume,
+    busybox,
+    cluster_node_with_new_volume,
+]
 
 
-def run_apart(name: str) -> bool:
-    began = time.monotonic()
-    environment = os.environ | {"TRIAL": name}
-    result = subprocess.run([sys.executable, "-B", __file__], env=environment, capture_output=True, text=True, timeout=TRIAL_SECONDS_MAX)
-    details = f"\n{result.stdout}{result.stderr}" if result.returncode else ""
-    print(f"{'FAILED' if result.returncode else 'ok':6} {name} ({time.monotonic() - began:.0f} s){details}", flush=True)
-    return result.returncode == 0
+def pytest_generate_tests(metafunc):
+    if "seed" in metafunc.fixturenames:
+        options = metafunc.config.option
+        metafunc.parametrize("seed", range(options.first, options.first + options.seeds))
 
 
-def main() -> None:
-    if name := os.environ.get("TRIAL"):
-        trial = TRIALS.get(name) or functools.partial(random_start, seed=int(name))
-        pods.run_inside(__doc__, lambda cluster: trial(Site(cluster)))
-        return
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("trials", nargs="*", metavar="TRIAL", help=f"a seed, or one of {', '.join(TRIALS)}")
-    parser.add_argument("--seeds", type=int, default=6, help="how many random starts")
-    parser.add_argument("--first", type=int, default=0, help="the first seed")
-    parser.add_argument("--jobs", type=int, default=4, help="how many trials run side by side")
-    options = parser.parse_args()
-    names = options.trials or [*map(str, range(options.first, options.first + options.seeds)), *TRIALS]
-    if unknown := [name for name in names if name not in TRIALS and not name.isdecimal()]:
-        parser.error(f"no such trial: {', '.join(unknown)}")
-    with ThreadPoolExecutor(max(1, options.jobs)) as threads:
-        results = list(threads.map(run_apart, names))
-    sys.exit(0 if all(results) else f"{results.count(False)} of {len(results)} trials have failed.")
+def test_pods_are_replaced_and_passwords_changed_while_clients_write(among_pods):
+    among_pods(pods.scenarios)
 
 
-if __name__ == "__main__":
-    main()
+def test_random_start(among_pods, seed):
+    among_pods(lambda cluster: random_start(Site(cluster), seed))
+
+
+@pytest.mark.parametrize("trial", TRIALS)
+def test_rule(among_pods, trial):
+    among_pods(lambda cluster: trial(Site(cluster)))

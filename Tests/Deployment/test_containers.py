@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """docker/ for real, by podman: the image is built with docker/Dockerfile, docker/compose.yaml is started and mistreated, and
 systemd runs the units of docker/systemd in a container.
 
@@ -10,10 +9,9 @@ conda-forge's Redis in the manifests' version (by micromamba) for redis:…, and
 
     apt-get install podman buildah runc debootstrap netavark aardvark-dns iptables redis-tools
 """
-import argparse, atexit, glob, http.client, json, os, shutil, socket, subprocess, sys, tempfile, threading, time, traceback
+import glob, http.client, json, os, shutil, socket, subprocess, sys, tempfile, threading, time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
-import environments
+import environments, pytest
 from waiting import waiter
 import findings, image_contents
 
@@ -309,7 +307,7 @@ def start_cold():
     tell('a cold start with an empty %s: the master is %s, the data is there' % (SERVERS[0], master_name()))
 
 
-def scenarios(is_tuned):
+def test_compose_file_with_sentinels(is_tuned):
     compose('up', '-d', '--no-build')
     wait('curl', lambda: curl('/SET/hello/world', 2) == '{"SET":[true,"OK"]}')
     assert redis_cli('GET', 'hello') == 'world'
@@ -365,7 +363,7 @@ def scenarios(is_tuned):
     tell('Mastergate drained and ended with 0')
 
 
-def cluster_scenario():
+def test_compose_file_with_a_cluster():
     # In two steps: podman 4.3 cannot start a container whose dependencies are three levels deep.
     compose('--profile', 'cluster', 'up', '-d', '--no-build', 'create-cluster')
     compose('--profile', 'cluster', 'up', '-d', '--no-build', '--no-deps', 'cluster-mastergate')
@@ -373,8 +371,9 @@ def cluster_scenario():
     check_findings('cluster-mastergate')
 
 
-def check_service(folder):
+def test_systemd_units(request, tmp_path):
     """The units, by a systemd of their own. LoadCredential needs what a container has not, so passwords come from files here."""
+    folder = str(tmp_path)
     make_system(folder)
     name, place = 'mastergate_system', os.path.join(folder, 'system')
     os.mkdir(place)
@@ -388,7 +387,7 @@ def check_service(folder):
             file.write(text)
     run('podman', 'run', '-d', '--name', name, '--privileged', '--systemd=always', '--network', 'none', '-v', place + ':/etc/mastergate:ro',
         '-v', os.path.join(ROOT, 'docker', 'systemd') + ':/units:ro', SYSTEMD)
-    atexit.register(lambda: subprocess.run(['podman', 'rm', '-f', '-t', '0', name], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+    request.addfinalizer(lambda: subprocess.run(['podman', 'rm', '-f', '-t', '0', name], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
 
     def inside(command):
         # podman's own warnings, such as those about a missing cgroup, would become part of the command's output.
@@ -437,38 +436,20 @@ def down():
     subprocess.run([COMPOSE, '-f', 'docker/compose.yaml', '--profile', 'cluster', 'down', '-v', '-t', '1'], cwd=ROOT, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument('--no-build', action='store_true', help='take the image that is there')
-    parser.add_argument('--program', help='put this program into the image instead of building one; a debug build will do')
-    arguments = parser.parse_args()
-    missing = [name for name in ('podman', 'buildah', 'runc', 'debootstrap', 'iptables', 'redis-cli') if not shutil.which(name)]
-    if missing or os.geteuid() != 0:
-        sys.exit('not installed: %s' % ', '.join(missing) if missing else 'only root can do this')
+@pytest.fixture(scope='module')
+def is_tuned(request, tmp_path_factory):
+    """Makes the image. With --program, it has that program in place of one that the Dockerfile builds, and is not tuned."""
+    program, folder = request.config.getoption('--program'), str(tmp_path_factory.mktemp('images'))
     settings()
-    folder = tempfile.mkdtemp(prefix='mastergate-containers-')
-    try:
-        make_bases(folder, with_swift=not arguments.program)
-        if arguments.program:
-            pack_image(arguments.program, folder)
-        elif not arguments.no_build or not has_image(IMAGE):
-            build_image()
-        down()
-        atexit.register(down)
-        scenarios(is_tuned=not arguments.program)
-        down()
-        cluster_scenario()
-        down()
-        check_service(folder)
-    except AssertionError as problem:
-        print('FAILED: %s' % (str(problem) or traceback.format_exc()))
-        for name in SERVERS + SENTINELS + ['mastergate']:
-            print('--- %s\n%s' % (name, subprocess.run(['podman', 'logs', '--tail', '12', container(name)], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True).stdout))
-        return 1
-    finally:
-        shutil.rmtree(folder, ignore_errors=True)
-    return 0
+    make_bases(folder, with_swift=not program)
+    pack_image(program, folder) if program else build_image()
+    return not program
 
 
-if __name__ == '__main__':
-    sys.exit(main())
+@pytest.fixture(autouse=True)
+def no_containers(is_tuned):
+    down()
+    yield
+    for name in SERVERS + SENTINELS + ['mastergate']:
+        subprocess.run(['podman', 'logs', '--names', '--tail', '12', container(name)])
+    down()

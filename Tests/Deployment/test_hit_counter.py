@@ -1,7 +1,4 @@
-#!/usr/bin/env python3
 """The hit counter of k8s/cluster, run for real: behind Mastergate with a plain client, and on the Redis Cluster, with and without Mastergate.
-
-    make hit-counter                            # a minute; root is needed for the namespaces
 
 The application is served by gunicorn as in its Dockerfile, with its requirements from PyPI in a virtual environment below
 .build. Redis, sentinels, cluster nodes and Mastergate are pods as in pods.py, started by the scripts of k8s/.
@@ -10,10 +7,9 @@ First: hits behind Mastergate, while the master is killed with SIGKILL. Then: a 
 the Job, and Mastergate in front of it; a master is killed and comes back with a new address; then all six come back with new
 addresses at once.
 """
-import http.client, os, signal, subprocess, sys, threading, time
+import http.client, os, signal, subprocess, threading, time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
-import environments, pods
+import environments, pods, pytest
 
 CLUSTER = os.path.join(pods.ROOT, 'k8s', 'cluster')
 VENV = str(environments.FOLDER / 'hit-counter')
@@ -223,18 +219,7 @@ def stop_without_votes(master, nodes, counter, began):
     pods.tell('a master handed over without votes: %d hits, none lost, longest wait %d ms' % (len(counted), visitors.longest * 1000), began)
 
 
-def install():
-    """The application's requirements, from PyPI, once."""
+@pytest.mark.parametrize('scenario', [behind_mastergate, on_a_redis_cluster])
+def test_hit_counter(among_pods, scenario):
     environments.environment('hit-counter', '-r', os.path.join(CLUSTER, 'hit-counter', 'requirements.txt'))
-
-
-def scenarios(cluster):
-    began = time.monotonic()
-    behind_mastergate(cluster, began)
-    on_a_redis_cluster(cluster, began)
-
-
-if __name__ == '__main__':
-    if '--inside' not in sys.argv:
-        install()  # while there is a way out
-    pods.run_inside(__doc__, scenarios)
+    among_pods(lambda cluster: scenario(cluster, time.monotonic()))

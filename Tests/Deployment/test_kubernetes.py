@@ -1,20 +1,17 @@
-#!/usr/bin/env python3
 """All of k8s/ on a real Kubernetes of three nodes, while clients write: what is acknowledged stays, whatever ends.
 Neither `mastergate doctor` nor `mastergate status` may warn of anything in the manifests that bring their own Redis.
 
-    make kubernetes                 # about twenty minutes, the first time five more; root is needed
+    make kubernetes                 # most of an hour; root is needed
     make kubernetes KUBERNETES=chart # only the scenarios that are named
-    SHELL_AFTER=yes make kubernetes # keeps the cluster at the end, for kubectl by hand
 
-`make kubernetes` installs containerd, podman and the other packages of Debian. It needs micromamba for Kubernetes itself,
-Traefik and the manifests' version of Redis (conda-forge). The images are made here, with the program of `make build`, or the one that MASTERGATE names.
+Each scenario gets a cluster of its own. Kubernetes itself, Traefik and the manifests' version of Redis are conda-forge's.
 """
-import collections, glob, json, os, pathlib, re, shutil, subprocess, sys, tempfile, threading, time
+import collections, glob, json, os, pathlib, re, shutil, tempfile, threading, time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
-import test_containers as containers, exhaustion, findings, image_contents, kubernetes_ingress, kubernetes_upgrade
+import pytest, test_containers as containers, exhaustion, findings, image_contents, kubernetes_ingress, kubernetes_upgrade
 from blocking_redis import Redis
-from kubernetes_nodes import Kubernetes, enter, run, wait
+from kubernetes_nodes import Kubernetes, install_programs, remove_groups, run, wait
+from namespaces import apart
 from network_policies import NetworkPolicies
 from pod_logs import PodLogs
 
@@ -34,11 +31,11 @@ def tell(text):
 
 # MARK: images
 
-def make_images(folder, scenarios):
+def make_images(folder, scenarios, program):
     """Archives of the images that the scenarios with these names need, for containerd."""
     containers.settings()
     containers.make_bases(folder, with_swift=False)
-    for name, build in {'pause': build_pause, 'redis': None, 'mastergate': build_mastergate, 'hit-counter': build_hit_counter,
+    for name, build in {'pause': build_pause, 'redis': None, 'mastergate': lambda place: build_mastergate(place, program), 'hit-counter': build_hit_counter,
                         'traefik': kubernetes_ingress.build_image}.items():
         if name in NEEDED_BY and NEEDED_BY[name].isdisjoint(scenarios):
             continue
@@ -68,9 +65,8 @@ def build_pause(folder):
     return []
 
 
-def build_mastergate(folder):
+def build_mastergate(folder, program):
     """The last stage of docker/Dockerfile, with the program that is there already."""
-    program = os.environ.get('MASTERGATE', os.path.join(ROOT, '.build', 'release', 'mastergate'))
     write(folder, 'Dockerfile', image_contents.program_dockerfile(program, containers.DEBIAN, folder))
     return []
 
@@ -485,39 +481,34 @@ def ingress(cluster):
     kubernetes_ingress.check(cluster, IMAGES, Space, tell)
 
 
-SCENARIOS = [demonstration, redis_cluster, chart, rules, components, production_upgrade, ingress]
+@pytest.fixture(scope='module')
+def images(request, program):
+    install_programs()
+    with tempfile.TemporaryDirectory(prefix='mastergate-images-') as folder:
+        make_images(folder, [item.callspec.id for item in request.session.items if item.module is request.module], str(program))
+        yield glob.glob(folder + '/*.tar')
 
 
-def main():
-    chosen = [scenario for scenario in SCENARIOS if not sys.argv[1:] or scenario.__name__ in sys.argv[1:]]
-    if 'IMAGES' not in os.environ:
-        folder = tempfile.mkdtemp(prefix='mastergate-kubernetes-')
-        os.environ['IMAGES'] = folder
-        try:
-            make_images(folder, [scenario.__name__ for scenario in chosen])
-            enter()
-        finally:
-            shutil.rmtree(folder, ignore_errors=True)
-    enter()
-    cluster = Kubernetes(os.path.join(os.environ['IMAGES'], 'cluster'))
-    cluster.start(glob.glob(os.environ['IMAGES'] + '/*.tar'))
+def play(scenario, images, folder):
+    run('mount', '-t', 'tmpfs', 'tmpfs', '/run')
+    cluster = Kubernetes(os.path.join(folder, 'cluster'))
+    cluster.start(images)
     NetworkPolicies(cluster).start()
     logs = PodLogs(cluster.nodes, cluster.path('pod-logs'))
     logs.start()
     tell('three nodes are ready')
     try:
-        for scenario in chosen:
-            scenario(cluster)
-    except AssertionError as problem:
-        print('FAILED: %s' % problem)
+        scenario(cluster)
+    except AssertionError:
         print(run('kubectl', 'get', 'pods', '-A', '-o', 'wide'))
         for name in run('kubectl', 'get', 'namespaces', '-o', 'jsonpath={.items[*].metadata.name}').split():
             print('--- %s\n%s' % (name, logs.last(name, 400)))
-        sys.exit(1)
-    finally:
-        if os.environ.get('SHELL_AFTER'):
-            subprocess.call(['bash'])
+        raise
 
 
-if __name__ == '__main__':
-    main()
+@pytest.mark.parametrize('scenario', [demonstration, redis_cluster, chart, rules, components, production_upgrade, ingress])
+def test_scenario(scenario, images, request):
+    request.addfinalizer(remove_groups)
+    # The path of a socket must be short.
+    with tempfile.TemporaryDirectory(prefix='mastergate-kubernetes-', ignore_cleanup_errors=True) as folder:
+        apart(lambda: play(scenario, images, folder))

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """The Debian package, as somebody uses it who has neither Swift nor the sources.
 
     make check-deb            # root is needed; the first time takes a minute more, for a Debian by mmdebstrap
@@ -8,9 +7,10 @@ brings, upgraded and removed while clients are served, installed again and purge
 process 1 of a Debian of its own. Redis and a sentinel are this machine's. Everything runs in namespaces: the usual ports are
 free there, and no process outlives this program.
 """
-import ctypes, glob, os, re, shutil, socket, subprocess, sys, tempfile, threading, urllib.request
+import glob, os, re, shutil, socket, subprocess, threading, urllib.request
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
+import pytest
+from namespaces import CLONE_NEWNET, LIBC, apart
 from waiting import waiter
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -19,8 +19,6 @@ PLACE = os.path.join(ROOT, '.build', 'check-deb')
 DEBIAN = os.path.join(PLACE, 'root')
 CONFIGURATION = '/etc/mastergate/mastergate.yaml'
 REDIS, SENTINEL = 6380, 26380
-CLONE_NEWNET = 0x40000000
-LIBC = ctypes.CDLL(None)
 # systemd keeps its groups below the one that it finds itself in. It does not share its mounts in a container, and without that
 # services do not see their credentials. A root by chroot would not do: no user namespaces (PrivateUsers=) from there.
 GROUP = next(name for name in ('/sys/fs/cgroup/systemd', '/sys/fs/cgroup') if os.path.isdir(name)) + '/mastergate-check-deb'
@@ -319,28 +317,19 @@ def check_purged():
     assert left == [], left
 
 
-def main():
-    if os.geteuid():
-        sys.exit('root is needed')
-    missing = [name for name in ('mmdebstrap', 'lintian', 'redis-server', 'ip', 'pgrep') if not shutil.which(name)]
-    if missing:
-        sys.exit('not installed: %s; on Debian: apt-get install mmdebstrap lintian iproute2, then make check-deb' % ', '.join(missing))
-    package, = glob.glob(os.path.join(ROOT, '.build', 'debian', 'mastergate_*.deb'))
-    if len(sys.argv) == 1:
-        changes, = glob.glob(os.path.join(ROOT, '.build', 'debian', '*.changes'))
-        print(run('lintian', '--allow-root', '--fail-on', 'error,warning', changes) + 'lintian has nothing to say', flush=True)
-        for name in SCENARIOS:
-            subprocess.run(['unshare', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', sys.executable, os.path.abspath(__file__), name], check=True)
-        return
-    make_debian()
-    shutil.copy(package, path('/first.deb'))
-    next_version(package)
-    inside('apt-get', 'update', '-q')
-    with tempfile.TemporaryDirectory(prefix='check-deb-') as folder:
-        SCENARIOS[sys.argv[1]](folder)
+def test_lintian_has_nothing_to_say():
+    changes, = glob.glob(os.path.join(ROOT, '.build', 'debian', '*.changes'))
+    run('lintian', '--allow-root', '--fail-on', 'error,warning', changes)
 
 
-SCENARIOS = {'archive': archive_alone, 'without-systemd': without_systemd, 'with-systemd': with_systemd}
+@pytest.mark.parametrize('scenario', [archive_alone, without_systemd, with_systemd])
+def test_on_a_bare_debian(scenario, tmp_path):
+    def install_and_try():
+        package, = glob.glob(os.path.join(ROOT, '.build', 'debian', 'mastergate_*.deb'))
+        make_debian()
+        shutil.copy(package, path('/first.deb'))
+        next_version(package)
+        inside('apt-get', 'update', '-q')
+        scenario(tmp_path)
 
-if __name__ == '__main__':
-    main()
+    apart(install_and_try, own_network=False)

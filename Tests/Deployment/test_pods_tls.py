@@ -1,14 +1,10 @@
-#!/usr/bin/env python3
 """The Kubernetes start scripts with TLS on every leg (k8s/components/tls), in pods as in pods.py.
-
-    make pods-tls                               # a minute; root is needed for the namespaces
 
 Servers, sentinels and Mastergate speak TLS alone. The certificate is renewed while clients write, the master is moved and lost, and a
 backup is made and restored.
 """
-import os, ssl, subprocess, sys, time
+import os, ssl, subprocess, time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
 import blocking_redis
 import pods
 
@@ -118,9 +114,9 @@ def scenarios(cluster):
     pods.back_up_and_restore(cluster, began)
 
 
-if __name__ == '__main__':
-    pods.Redis = Redis
-    pods.Mastergate = Mastergate
+def test_tls_on_every_leg(among_pods, monkeypatch):
+    monkeypatch.setattr(pods, 'Redis', Redis)
+    monkeypatch.setattr(pods, 'Mastergate', Mastergate)
     for kind in (pods.Pod, pods.Job):
-        kind.restart = with_tls(kind.restart)
-    pods.run_inside(__doc__, scenarios)
+        monkeypatch.setattr(kind, 'restart', with_tls(kind.restart))
+    among_pods(scenarios)

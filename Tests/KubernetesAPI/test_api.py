@@ -65,11 +65,11 @@ class Deployment:
 
 
 @pytest.fixture
-def deploy(workspace, request):
+def deploy(workspace, program):
     with contextlib.ExitStack() as stack:
 
         def start(**refusals):
-            deployment = Deployment(workspace, request.config.getoption("--program"), refusals)
+            deployment = Deployment(workspace, program, refusals)
             stack.callback(deployment.api.server_close)
             stack.callback(deployment.api.shutdown)
             return deployment

@@ -63,6 +63,7 @@ class SentinelGroup:
         wait_until(lambda: all(replica.follows(master) for replica in replicas), "the replicas follow their master")
         self.monitors = [Sentinel(workspace, "mymaster", master, replicas, 2, down_after_milliseconds) for _ in range(3)]
         self.sentinels: list[int] = [sentinel.port for sentinel in self.monitors]
+        self.flag = "--sentinel=" + ",".join(f"{HOST}:{port}" for port in self.sentinels)
         for sentinel in self.monitors:
             sentinel.configuration.append(f"sentinel failover-timeout mymaster {failover_timeout_milliseconds}")
             sentinel.start()

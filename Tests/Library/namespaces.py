@@ -1,26 +1,34 @@
 """Hosts in network namespaces, and the router between them, which is the namespace of this process. No packet can leave them."""
 
 import contextlib
+import ctypes
 import itertools
 import os
 import socket
 import subprocess
 import sys
+import tempfile
+import traceback
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
 from clients import CLOSED, RESPClient
-from processes import Process, eventually
+from processes import Process, die_with_parent, eventually
 
 SUBNET = "10.77.0.0/16"
-ISOLATED = "WRITE_HISTORIES_ISOLATED"
+LIBC = ctypes.CDLL(None, use_errno=True)
+CLONE_NEWNS, CLONE_NEWUSER, CLONE_NEWPID, CLONE_NEWNET = 0x20000, 0x10000000, 0x20000000, 0x40000000
 # Sentinels may be in TILT mode for 30 s, and a full synchronisation may follow.
 SETUP_SECONDS = 90
 
 
 class RigError(Exception):
     """The run cannot go on."""
+
+
+class ChildFailed(AssertionError):
+    """Its text is the traceback of that process."""
 
 
 def wait_for(what: str, condition: Callable[[], object]) -> None:
@@ -35,14 +43,42 @@ def run(*command: str, lines: Iterable[str] = ()) -> str:
     return result.stdout.strip()
 
 
-def isolate() -> None:
-    """Starts this program again in new namespaces. The kernel ends all of their processes when it ends."""
-    if os.getpid() == 1 and ISOLATED in os.environ:
-        return
-    user = ["--map-root-user"] if os.geteuid() else []
-    unshare = ["unshare", *user, "--net", "--pid", "--fork", "--kill-child", "--mount-proc"]
-    run(*unshare, "true")
-    os.execvpe("unshare", [*unshare, sys.executable, "-u", *sys.argv], os.environ | {ISOLATED: "1"})
+def apart(work: Callable[[], object], own_network: bool = True) -> None:
+    """Calls `work` as the first process of new namespaces, and fails if it does. The kernel ends all of their processes afterwards."""
+
+    def unshare() -> None:
+        user, group = os.geteuid(), os.getegid()
+        if LIBC.unshare(CLONE_NEWNS | CLONE_NEWPID | (CLONE_NEWNET if own_network else 0) | (CLONE_NEWUSER if user else 0)) != 0:
+            raise RigError(f"this needs root or user namespaces: {os.strerror(ctypes.get_errno())}")
+        for name, text in {"setgroups": "deny", "uid_map": f"0 {user} 1", "gid_map": f"0 {group} 1"}.items() if user else []:
+            Path("/proc/self", name).write_text(text)
+        in_child(mount_and_work)
+
+    def mount_and_work() -> None:
+        run("mount", "--make-rprivate", "/")
+        run("mount", "-t", "proc", "proc", "/proc")
+        work()
+
+    in_child(unshare)
+
+
+def in_child(work: Callable[[], object]) -> None:
+    sys.stdout.flush()
+    with tempfile.TemporaryFile("w+", buffering=1) as report:
+        if (child := os.fork()) == 0:
+            status = 1
+            try:
+                die_with_parent()
+                work()
+                status = 0
+            except BaseException as error:
+                print(error if isinstance(error, ChildFailed) else traceback.format_exc(), file=report)
+            finally:
+                sys.stdout.flush()
+                os._exit(status)
+        if status := os.waitpid(child, 0)[1]:
+            report.seek(0)
+            raise ChildFailed(report.read() or f"the process has ended with the status {status}")
 
 
 class Host:

@@ -24,7 +24,7 @@ def free_port() -> int:
     return free_ports(1)[0]
 
 
-def start(words: Sequence[str], log: IO[Any] | int) -> subprocess.Popen[bytes]:
+def start(words: Sequence[str], log: IO[Any] | int | None = None) -> subprocess.Popen[bytes]:
     process = subprocess.Popen(words, stdout=log, stderr=log, stdin=subprocess.DEVNULL)
     PROCESSES.append(process)
     return process

@@ -20,14 +20,14 @@ Behind sentinels, one more client asks them itself. It must lose nothing in a pl
 stale master has been back for 1.5 s.
 
 The seed fixes the order of the faults, their victims and the commands, but not the timing. It needs iproute2, util-linux, and
-root or user namespaces. The status is 1 if a round has failed, else 2 if the run could not be finished.
+root or user namespaces.
 """
 
 import argparse
+import functools
 import os
 import random
 import shutil
-import subprocess
 import sys
 import tempfile
 import time
@@ -41,7 +41,7 @@ from histories.checker import Anomaly, Finding, Outcome, longest_pause
 from histories.faults import COMMON, SENTINELS_ONLY
 from histories.rounds import Round
 from histories.topologies import Cluster, Sentinels
-from namespaces import RigError, Router, isolate, run
+from namespaces import RigError, Router, apart, run
 
 ROOT = Path(__file__).resolve().parents[2]
 FAULTS = COMMON | SENTINELS_ONLY
@@ -81,7 +81,7 @@ def read_options() -> argparse.Namespace:
 
 def show(title: str, findings: list[Finding]) -> bool:
     """Returns whether all is well."""
-    print(f"{'FAILED' if findings else 'ok':6} {title}")
+    print(f"{'FAILED' if findings else 'ok':6} {title}", flush=True)
     for anomaly in Anomaly:
         if evidence := [finding.evidence for finding in findings if finding.anomaly is anomaly]:
             print(f"       {len(evidence)} {anomaly}:", *evidence[:EXAMPLES_MAX], sep="\n         ")
@@ -120,31 +120,14 @@ def verdicts(options: argparse.Namespace, folder: Path) -> Iterator[bool]:
         yield show("the data of the rounds that passed, at the end", [finding for earlier in sound for finding in earlier.check()])
 
 
-def main() -> int:
-    options = read_options()
-    counts = Counter[bool]()
-    folder = None
-    status = 0
-    try:
-        isolate()
-        folder = Path(tempfile.mkdtemp(prefix="write-histories-"))
-        for is_well in verdicts(options, folder):
-            counts[is_well] += 1
-    except (RigError, AssertionError, OSError, subprocess.TimeoutExpired) as error:
-        print(f"the run cannot be finished: {error}")
-        status = 2
-    if counts[False]:
-        status = 1
-    if folder and (status or options.keep):
-        print(f"logs and histories: {folder}")
-    elif folder:
+def judge(options: argparse.Namespace) -> None:
+    folder = Path(tempfile.mkdtemp(prefix="write-histories-"))
+    print(f"logs and histories, which stay after a failure: {folder}")
+    failures = list(verdicts(options, folder)).count(False)
+    assert failures == 0, f"{failures} rounds have failed"
+    if not options.keep:
         shutil.rmtree(folder, ignore_errors=True)
-    print(f"{counts[True]} passed, {counts[False]} failed")
-    return status
 
 
 if __name__ == "__main__":
-    try:
-        sys.exit(main())
-    except KeyboardInterrupt:
-        sys.exit(130)
+    apart(functools.partial(judge, read_options()))

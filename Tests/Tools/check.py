@@ -82,7 +82,7 @@ class Table:
     def lack(self, tools: list[str]) -> str:
         """Returns the sentence about those that are missing; empty if none is."""
         missing = [tool for tool in tools if not is_there(tool)]
-        packages = [self.named.get(tool) or self.installed.get(tool, tool) for tool in missing if tool not in ("root", "micromamba")]
+        packages = [self.named.get(tool) or self.installed.get(tool, tool) for tool in missing if tool not in ("root", "micromamba", "npm-registry")]
         hint = f" (apt-get install {' '.join(packages)})" if packages else ""
         return f"it needs {', '.join(missing)}{hint}" if missing else ""
 
@@ -90,6 +90,8 @@ class Table:
 def is_there(tool: str) -> bool:
     if tool == "root":
         return os.geteuid() == 0
+    if tool == "npm-registry":
+        return is_there("npm") and subprocess.run(["npm", "ping", "--fetch-retries=0"], capture_output=True).returncode == 0
     return os.path.exists(tool) if tool.startswith("/") else shutil.which(tool) is not None
 
 
