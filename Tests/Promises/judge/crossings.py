@@ -25,6 +25,7 @@ WRITES = steps("INCR h:count; RPUSH h:list w; APPEND h:c 1; EVAL <script> 1 h:co
 OPTIONS = steps("CLIENT ID; CLIENT SETNAME shop; CLIENT NO-EVICT ON; CLIENT NO-TOUCH ON")
 LOGINS = steps("AUTH writer writer-secret; AUTH watcher watcher-secret")
 QUESTIONS = steps("CLIENT GETNAME; ACL WHOAMI; CLIENT TRACKINGINFO; HGETALL h:hash; MGET h:a o:a; INCR o:a")
+TRACKING_STANDS = "EXISTS h:nothing"
 TRACKING = [f"CLIENT TRACKING ON {mode}".strip() for mode in ("", "OPTOUT", "NOLOOP", "BCAST PREFIX h:")]
 SUBSCRIBING = steps("SUBSCRIBE h:news; SUBSCRIBE h:news o:news; PSUBSCRIBE h:n*; SSUBSCRIBE h:part")
 PUBLISHING = steps("peer PUBLISH h:news text; peer PUBLISH h:news <70000>; peer PUBLISH o:news text; peer SPUBLISH h:part text")
@@ -126,6 +127,8 @@ def with_pings(sequence):
         if may_be_deaf and (step in PUBLISHING or (is_broadcast and step.startswith("peer "))):
             may_be_deaf = False
             yield "PING"
+            # A subscriber's PING shows only that its subscriptions stand. Changes before its tracking does are reported as a flush.
+            yield from [TRACKING_STANDS] if is_broadcast else []
         yield step
 
 

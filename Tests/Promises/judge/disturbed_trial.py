@@ -6,7 +6,7 @@ import itertools
 from processes import PATIENCE, eventually
 
 from judge.court import contents
-from judge.crossings import CLOSE, is_disturbance
+from judge.crossings import CLOSE, TRACKING_STANDS, is_disturbance
 from judge.disturbed_comparison import WAITING, DisturbedComparison
 from judge.disturbed_reference import DisturbedRecorder
 from judge.trial import SHORT_WAIT, kind_of
@@ -144,7 +144,7 @@ def disturbed_kind(difference):
 
 def removable(sequence):
     """Without its PING or its HELLO, a sequence can differ for another reason."""
-    return [place for place, step in enumerate(sequence) if not is_disturbance(step) and step not in (CLOSE, "PING", "HELLO 3")]
+    return [place for place, step in enumerate(sequence) if not is_disturbance(step) and step not in (CLOSE, "PING", TRACKING_STANDS, "HELLO 3")]
 
 
 def without(crossing, places):
