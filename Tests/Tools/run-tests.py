@@ -8,7 +8,7 @@
     Tests/Tools/run-tests.py --jobs 1 --times    # one after another, with the CPU time of each
 
 Tests with servers mostly wait, so several processes of them run at once. Tests that only compute run in processes of their own at
-the lowest priority: they take the time that is left, and delay no test that depends on a clock. Jobs that keep every core busy, or
+a lower priority, so that they hardly delay a test that depends on a clock. Jobs that keep every core busy, or
 need one for themselves, run before the others with servers, one at a time.
 
 With STRICT_SKIPS=1, a job fails if it skips a test for another reason than the kind or version of the server.
@@ -32,17 +32,19 @@ from xml.etree import ElementTree
 
 ROOT = Path(__file__).resolve().parents[2]
 SERVER_TARGET = "IntegrationTests"
-# These use sockets and timers, though no server, so the lowest priority would starve them.
+# These use sockets and timers, though no server, so they keep their priority.
 TIMED_TARGETS = {"EventLoopTests", "MastergateTests", "UpstreamTests"}
 # Each of its suites is a job, so that they share the cores and the short ones report first.
 SIMULATION_TARGET = "SimulationTests"
-# This one starts servers, which the lowest priority would starve.
+# So does this one, which starts servers.
 REAL_SENTINELS = "SimulationTests.RealSentinelTests"
 # With the thread sanitizer, the hundreds of names of a lying sentinel take most of a core.
 SOLITARY_SUITES: set[str] = {"LyingSentinels"}
 LONGEST_GROUPS = ("TwinTests", "StormTests", "ClusterTests", "RescueTests", "ReadSimulationTests", "IdleCostTests", "CleanLink")
 # A larger suite is divided, so that no process is left to run alone at the end.
 TESTS_PER_JOB = 6
+# At the lowest priority, any busy program beside the tests would starve them.
+COMPUTING_NICENESS = 4
 JOB_SECONDS_MAX = int(os.environ.get("JOB_SECONDS_MAX", "1200"))
 # Words in the reasons of the skips that CI accepts. The second kind repeats a test that has run, with other seeds.
 EXPLAINED_SKIPS = ("the server lacks ", "new seeds are drawn by make soak")
@@ -159,7 +161,7 @@ def read_report(path: Path, result: Result) -> None:
 def run(job: Job) -> Result:
     with tempfile.TemporaryDirectory(prefix="mastergate-tests-") as folder:
         report, log = Path(folder, "report.xml"), Path(folder, "output")
-        priority = ["nice", "-n", "19"] if job.kind is Kind.COMPUTING else []
+        priority = ["nice", "-n", str(COMPUTING_NICENESS)] if job.kind is Kind.COMPUTING else []
         # Without --foreground the tests would leave the terminal's process group, and Ctrl-C would not reach them.
         command = [*priority, "timeout", "--foreground", str(JOB_SECONDS_MAX), *job.command, job.report_option, str(report)]
         start = time.monotonic()
