@@ -1,4 +1,4 @@
-# Tests of the shipped alerts for `promtool test rules`. test_manifests.py puts the rules beside a copy of this file.
+# Tests of the shipped alerts for `promtool test rules`. test_shipped_files.py puts the rules beside a copy of this file.
 rule_files: [monitoring.yaml, redis-exporter.yaml]
 evaluation_interval: 1m
 tests:
