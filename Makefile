@@ -2,9 +2,9 @@
 # make test            every unit test, and each promise on one topology; needs only a Swift toolchain and apt
 #                      (ONLY=Sentinel builds and runs one module's tests; ONLY='Promises Unseen' runs the suites with those words)
 # make ci              what must hold before a change lands; .ci/run does the same
-# make release-check   every stage on the shipped program, for hours. It resumes, and STAGE=pods tries one again
+# make release-check   all checks, for hours, with the shipped program. It resumes; STAGE=pods repeats that stage
 # make stages          lists the stages of those three levels
-# make STAGE           runs one of them, such as make guides (PROGRAM=/path/to/mastergate tests that program)
+# make NAME            runs one of them, such as make guides (PROGRAM=/path/to/mastergate tests that program)
 # make format          lays Swift and new Python code out; make lint says what it would change
 # make settings-page   writes the manual's list of all settings
 # make build           the optimised program, .build/release/mastergate

@@ -7,6 +7,7 @@ import tomllib
 
 import pytest
 import records
+from processes import eventually
 
 CHECK = records.ROOT / "Tests/Tools/check.py"
 FORMER_TARGETS = """
@@ -72,6 +73,18 @@ def test_interrupted_check_resumes(tree, tmp_path, name):
     assert tree.check() == (0, ["passed"] * 4, ["builds", "second", "third"])
 
 
+def test_interruption_keeps_a_failure_and_ends_the_stage(tree, tmp_path):
+    # The table gets a second command by the quotes.
+    tree.commit(first=f"false', 'sleep 600 & echo $! >{tmp_path}/sleeper; kill $PPID; wait")
+    assert tree.check() == (130, ["FAILED"], ["first"])
+    assert eventually(lambda: not os.path.exists(f"/proc/{(tmp_path / 'sleeper').read_text().strip()}/cwd"))
+
+
+def test_only_a_stage_that_shows_its_seed_gets_a_new_one(tree):
+    tree.commit(fixed="! printenv SEED", drawn='test -n "$SEED"')
+    assert tree.check(SEED="5")[0] == 0
+
+
 def test_results_belong_to_one_commit(tree):
     tree.commit(first="true", second="true")
     assert tree.check()[0] == 0
@@ -100,8 +113,8 @@ def test_every_stage_gets_the_one_program_unless_its_build_has_failed(tree):
 
 
 def test_only_a_stage_that_is_run_by_its_name_can_be_narrowed(tree):
-    tree.commit(first='test -z "$CELLS"')
-    assert tree.check(CELLS="few")[0] == 0
+    tree.commit(first='test -z "$CELLS" && ! printenv PYTEST_ADDOPTS')
+    assert tree.check(CELLS="few", PYTEST_ADDOPTS="--collect-only")[0] == 0
     assert tree.check("first", level=None, CELLS="few")[0] == 1
 
 

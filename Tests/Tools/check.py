@@ -24,6 +24,7 @@ import subprocess
 import sys
 import time
 import tomllib
+from collections.abc import Iterator
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
@@ -33,7 +34,10 @@ EXIT_FAILED, EXIT_INCOMPLETE, EXIT_INTERRUPTED = 1, 3, 130
 BUILDS = "builds"
 PROGRAMS = {"debug": ("debug-program", ".build/debug/mastergate"), "optimised": (".build/release/mastergate", ".build/release/mastergate")}
 # They narrow a check too, but no command of the table names them.
-NARROWING_VARIABLES = ["MAKEFLAGS", "MAKELEVEL", "REDIS_SERVER", "STORM_SEED", "JUDGE_SEEDS", "JUDGE_SEQUENCE", "MASTERGATE_TESTS", "LTO"]
+NARROWING_VARIABLES = """
+    MAKEFLAGS MAKELEVEL LTO MASTERGATE_TESTS MASTERGATE_THREADS THREADS PYTEST_ADDOPTS REDIS_SERVER REDIS_SUITE STORM_SEED PROMISE_DEFAULTS
+    JUDGE_SEEDS JUDGE_FIRST JUDGE_SEQUENCE POLICIES RELOAD_SEEDS REQUEST_DRAWS WORLD""".split()  # noqa: SIM905
+CLEANING_UP_SECONDS = 10
 
 
 @dataclass
@@ -46,6 +50,10 @@ class Stage:
     needs: list[str] = field(default_factory=list)
     wants: list[str] = field(default_factory=list)
     includes: list[str] = field(default_factory=list)
+
+    @property
+    def draws_seeds(self) -> bool:
+        return any("$SEED" in command for command in self.run)
 
 
 @dataclass
@@ -141,7 +149,9 @@ class Runner:
         self.root = root
         self.level = level
         self.environment = table.environment_of(level, root) if level else dict(os.environ)
-        self.environment |= {"SEED": self.environment.get("SEED", str(record.seed)), "PYTHONDONTWRITEBYTECODE": "1"}
+        self.environment["PYTHONDONTWRITEBYTECODE"] = "1"
+        self.seed = self.environment.get("SEED", str(record.seed))
+        self.is_interrupted = False
         self.has_build_failed = False
 
     def succeeds(self, command: str, **variables: str) -> bool:
@@ -149,10 +159,7 @@ class Runner:
             try:
                 return process.wait() == 0
             except KeyboardInterrupt:
-                # Ctrl-C has reached the command too, which gets a moment to clean up. A signal to this process alone has not.
-                with contextlib.suppress(subprocess.TimeoutExpired):
-                    process.wait(2)
-                process.terminate()
+                end_with_descendants(process)
                 raise
 
     def attempt(self, stage: Stage) -> Attempt:
@@ -164,25 +171,51 @@ class Runner:
         if stage.program and self.has_build_failed:
             return Attempt(NOT_RUN, remark="the build has failed")
         began = time.monotonic()
-        has_passed = self.run(stage)
+        results: list[bool] = []
+        try:
+            for result in self.run(stage):
+                results.append(result)
+        except KeyboardInterrupt:
+            self.is_interrupted = True
+        has_passed = all(results)
         seconds = round(time.monotonic() - began)
         self.has_build_failed |= stage.name == BUILDS and not has_passed
-        seed = f"seed {self.environment['SEED']}" if any("$SEED" in command for command in stage.run) else ""
+        seed = f"seed {self.seed}" if stage.draws_seeds else ""
         if not has_passed:
             return Attempt(FAILED, seconds, seed)
+        if self.is_interrupted:
+            return Attempt(NOT_RUN, seconds, "it was interrupted")
         if lack := self.table.lack(stage.wants):
             return Attempt(PASSED if self.level == "ci" else NOT_RUN, seconds, f"a part was left out: {lack}")
         return Attempt(PASSED, seconds, seed)
 
-    def run(self, stage: Stage) -> bool:
+    def run(self, stage: Stage) -> Iterator[bool]:
+        """Yields for each command whether it has succeeded."""
         program = self.environment.get("PROGRAM", "")
         if stage.program and not program:
             target, program = PROGRAMS[stage.program]
             if not self.succeeds(f"make {target}"):
-                return False
+                yield False
+                return
         variables = {"PROGRAM": str(self.root / program)} if program else {}
-        results = [self.succeeds(command, **variables) for command in stage.run]
-        return all(results)
+        # Some promises read this variable too, and must keep their fixed seeds in the other stages.
+        variables |= {"SEED": self.seed} if stage.draws_seeds else {}
+        for command in stage.run:
+            yield self.succeeds(command, **variables)
+
+
+def end_with_descendants(process: subprocess.Popen[bytes]) -> None:
+    """Ctrl-C has reached them too, and they get a moment to clean up. A signal to this process alone has not."""
+    family = [process.pid]
+    for member in family:
+        family += map(int, subprocess.run(["pgrep", "-P", str(member)], capture_output=True).stdout.split())
+    for ending, seconds in [(signal.SIGTERM, 2), (signal.SIGKILL, CLEANING_UP_SECONDS)]:
+        deadline = time.monotonic() + seconds
+        while time.monotonic() < deadline and (process.poll() is None or any(os.path.exists(f"/proc/{member}/cwd") for member in family)):
+            time.sleep(0.05)
+        for member in family:
+            with contextlib.suppress(OSError):
+                os.kill(member, ending)
 
 
 def row(stage: Stage, attempt: Attempt) -> str:
@@ -207,19 +240,19 @@ def check(table: Table, root: Path, level: str | None, names: list[str]) -> int:
     else:
         due = [stage for stage in shown if stage.name == BUILDS or record.verdict(stage).result == NOT_RUN]
     runner = Runner(table, root, level, record)
-    try:
-        for stage in due:
-            print(f"== {stage.name}: {stage.about}", flush=True)
-            attempt = runner.attempt(stage)
-            if version and version_of(root) != version:
-                print(f"The files have changed during the stage {stage.name}, so its result does not count. The check ends here.")
-                break
-            record.add(stage, attempt)
-            print(f"== {row(stage, attempt)}", flush=True)
-    except KeyboardInterrupt:
-        report(title, shown, record)
-        print("Interrupted." + (" Run it again to resume." if version else ""))
-        return EXIT_INTERRUPTED
+    for stage in due:
+        print(f"== {stage.name}: {stage.about}", flush=True)
+        attempt = runner.attempt(stage)
+        if version and version_of(root) != version:
+            print(f"The files have changed during the stage {stage.name}, so its result does not count. The check ends here.", flush=True)
+            subprocess.run(["git", "status", "--short"], cwd=root)
+            break
+        record.add(stage, attempt)
+        print(f"== {row(stage, attempt)}", flush=True)
+        if runner.is_interrupted:
+            report(title, shown, record)
+            print("Interrupted." + (" Run it again to resume." if version else ""))
+            return EXIT_INTERRUPTED
     return report(title, shown, record)
 
 
@@ -232,8 +265,9 @@ def main() -> int:
     options = parser.parse_args()
     table = Table(options.root)
     if options.list:
+        print(f"{'level':8}{'stage':21}checks")
         for stage in table.stages.values():
-            print(f"{stage.level or '':8}{stage.name:21}{stage.about}")
+            print(f"{stage.level or 'by name':8}{stage.name:21}{stage.about}")
         return 0
     known = [stage.name for stage in table.of_level(options.level)] if options.level else list(table.stages)
     for name in options.names:
@@ -247,4 +281,7 @@ def main() -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except KeyboardInterrupt:
+        sys.exit(EXIT_INTERRUPTED)
