@@ -1,8 +1,15 @@
+import shutil
+
 import pytest
 
 
 @pytest.fixture
-def browser(tmp_path):
+def chromium():
+    return shutil.which("chromium") or pytest.skip("chromium is not installed")
+
+
+@pytest.fixture
+def browser(chromium, tmp_path):
     # Imported only now, so that pytest has rewritten the assertions of that module.
     from test_browser import DevTools
 

@@ -329,7 +329,7 @@ def expect_to_work(queues):
 
 def test_every_worker_lives_and_every_job_is_done(program, start_mastergate, installed, tmp_path):
     cluster = SentinelGroup(tmp_path)
-    ports = start_mastergate(cluster.flag, '--log-level', 'debug')
+    ports = start_mastergate(cluster.flag)
     queues = [Queue(name, tmp_path, ports.listen, database) for database, name in enumerate(installed, 1)]
     expect_to_work(queues)
     move = lambda: subprocess.run([program, 'failover', '--admin', '127.0.0.1:%d' % ports.admin], capture_output=True, text=True, check=True).stdout.strip()

@@ -101,7 +101,7 @@ def overflow(browser, admin, folder):
     return int(title.group(1)) if title else None
 
 
-def test_page_tells_of_full_memory_and_of_a_failover(request, start_mastergate, tmp_path):
+def test_page_tells_of_full_memory_and_of_a_failover(request, chromium, start_mastergate, tmp_path):
     os.makedirs(OUT, exist_ok=True)
     folder = str(tmp_path)
     cluster = SentinelGroup(folder)
