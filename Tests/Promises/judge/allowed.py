@@ -3,7 +3,7 @@
 An `Inherent` difference follows from the topology. A `Fault` is Mastergate's: delete its entry with the fix.
 A `Loss` is what a disturbance takes from a client. It excuses no reply: the plain Redis is made to lose the same, and stays the judge.
 
-Each reason is quoted from the manual: from the named page, which may be a module's guide, or else from the table in Limits.md.
+Each reason is quoted from the manual: from the named page, which may be a module's guide, or else from a table of differences.
 Tests/Compatibility/test_manual.py checks that.
 """
 
@@ -201,32 +201,32 @@ ALLOWED = [
         ("single",),
         ("!crash",),
         Lost.IDENTIFIED_CLIENT,
-        "Failover.md",
+        "RareDifferences.md",
     ),
-    Loss(AS_IN_A_FAILOVER, ALL, ("!lost-links",), Lost.WATCH, "Limits.md"),
-    Loss(AS_IN_A_FAILOVER, FORWARDING, ("!lost-links",), Lost.TRANSACTION, "Limits.md"),
-    Loss(AS_IN_A_FAILOVER, ALL, ("!lost-links",), Lost.TRACKED_KEYS, "Limits.md"),
+    Loss(AS_IN_A_FAILOVER, ALL, ("!lost-links",), Lost.WATCH, "RareDifferences.md"),
+    Loss(AS_IN_A_FAILOVER, FORWARDING, ("!lost-links",), Lost.TRANSACTION, "RareDifferences.md"),
+    Loss(AS_IN_A_FAILOVER, ALL, ("!lost-links",), Lost.TRACKED_KEYS, "RareDifferences.md"),
     # Other seeds of the same cluster replace no link.
     Loss(
         "`EXEC` fails if the keys are now in different pools, and gets null if keys were watched",
         PLAIN + ONE_POOL + POOLS,
         ("!move",),
         Lost.WATCH,
-        "Administration.md",
+        "ReloadsAndUpgrades.md",
     ),
     Loss(
         "If changes may have been missed, the client is told to forget all keys",
         PLAIN + ONE_POOL + POOLS,
         ("!move",),
         Lost.TRACKED_KEYS,
-        "Administration.md",
+        "ReloadsAndUpgrades.md",
     ),
     Loss(
         "With `upstream`, the client is then disconnected if it has asked for its `CLIENT ID`.",
         ("single",),
         ("!lost-links",),
         Lost.IDENTIFIED_CLIENT,
-        "Limits.md",
+        "RareDifferences.md",
     ),
     Inherent(
         "Other masters still report the keys that the client has read there.",
@@ -236,9 +236,9 @@ ALLOWED = [
         "nothing",
         "TRACKING ON.* o:.*!",
         same_state=True,
-        page="Limits.md",
+        page="RareDifferences.md",
     ),
-    Silencer("`RESET` can drop messages that were on their way", "RESET", "Limits.md"),
+    Silencer("`RESET` can drop messages that were on their way", "RESET", "RareDifferences.md"),
     SharedKey(
         "Each client's commands keep their order, but those of two clients may change places.",
         ("mirror",),

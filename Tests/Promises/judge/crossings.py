@@ -112,7 +112,7 @@ def fits(topology, before, step):
         # The client is told to forget its keys at some later moment.
         return not set(TRACKING) & set(before)
     if step in TRACKING and servers.version() < (7, 0):
-        # Limits.md: an invalidation in the middle of a reply breaks that reply, or the restoration of the client.
+        # RareDifferences.md: an invalidation in the middle of a reply breaks that reply, or the restoration of the client.
         return step.endswith("NOLOOP")
     return True
 

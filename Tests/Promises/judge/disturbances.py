@@ -19,7 +19,7 @@ from shards import PromotingShard
 
 # No timer may run out because the machine is busy.
 SETTINGS = {} if USES_DEFAULTS else {"failover.pause_hold": "20m", "failover.early_hold": "30s", "mirror_buffer": "64mb"}
-# Failover.md: behind a cluster or routes, the command of a departed client can still run during its first 200 ms of waiting.
+# RareDifferences.md: behind a cluster or routes, the command of a departed client can still run during its first 200 ms of waiting.
 HOLD_SECONDS_MIN = 0.35
 
 

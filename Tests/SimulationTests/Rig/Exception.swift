@@ -16,31 +16,32 @@ enum Exception: CaseIterable {
     var source: (page: String, sentence: String) {
         switch self {
         case .oldRead, .readLostTwice:
-            ("Failover", "A read gets `-UNKNOWN` instead of a retry if it is older than the hold, or if its second connection is lost too.")
+            ("RareDifferences", "A read gets `-UNKNOWN` instead of a retry if it is older than the hold, or if its second connection is lost too.")
         case .readAfterHold: ("Failover", "After the hold, commands fail at once until a master is back.")
-        case .readBeforeWrite: ("Failover", "A read also gets `-UNKNOWN` if a later command of its client may have run and changed its keys.")
+        case .readBeforeWrite: ("RareDifferences", "A read also gets `-UNKNOWN` if a later command of its client may have run and changed its keys.")
         case .behindOverdue: ("Failover", "| is still waiting when the hold ends | `-NOMASTER …`: the command did not run |")
-        case .lateSubscriber: ("Failover", "Commands wait for the subscribers for at most 10 s, or for 2 s without progress")
-        case .suspectedRead: ("Failover", "The same applies if it was the only command running, because it may have crashed the server.")
+        case .lateSubscriber: ("RareDifferences", "Commands wait for the subscribers for at most 10 s, or for 2 s without progress")
+        case .suspectedRead: ("RareDifferences", "The same applies if it was the only command running, because it may have crashed the server.")
         case .runAtFormerMaster: ("ConfirmedWrites", "Nothing runs twice in the data that survive.")
-        case .masterTakenBack: ("ConfirmedWrites", "A write in flight is judged by the data of the next master.")
+        case .masterTakenBack: ("ConfirmingWrites", "A write in flight is judged by the data of the next master.")
         case .severalFaults: ("ConfirmedWrites", "An acknowledged write survives any single crash, freeze, partition or failover.")
         case .uncheckedMaster:
             ("WritesReference", "With `failover.empty_master: replace`, which confirmed writes imply, each instance checks a new or restarted master")
-        case .halfClose: ("Limits", "A client may close its sending side and still read its replies.")
-        case .stalledThread: ("Failover", "For a client that waits while its thread stalls, the hold counts on, even if other threads serve again.")
+        case .halfClose: ("RareDifferences", "A client may close its sending side and still read its replies.")
+        case .stalledThread:
+            ("RareDifferences", "For a client that waits while its thread stalls, the hold counts on, even if other threads serve again.")
         case .holdAfterAbort: ("FollowingTheMaster", "When a promotion is aborted, the next announcement begins a new hold.")
         case .holdAfterHello: ("FollowingTheMaster", "When the hold for a hello has run out, the next such hello can begin another at once.")
         case .holdAcrossReload: ("FollowingTheMaster", "After a reload with other seeds, a hold lasts until the new watch has found the master")
         case .forcedFailover: ("FollowingTheMaster", "`SENTINEL FAILOVER` skips the vote, so that two servers may have the same epoch.")
         case .resetSentinel: ("Troubleshooting", "a sentinel names another master than the majority, or has forgotten the last failover")
-        case .unlistedServer: ("Failover", "moves that master's replicas, if the sentinels list them")
-        case .masterBackInElection: ("QuickFailover", "A master that is back during the election stays, and its clients wait for about a second.")
-        case .formerMasterReturns: ("QuickFailover", "A former master that returns takes writes until an instance notices it, for up to 0.3 s.")
-        case .unattendedChange: ("QuickFailover", "If no instance with the setting has seen the change and still runs, the sentinels finish it.")
+        case .unlistedServer: ("LeadingAFailover", "moves that master's replicas, if the sentinels list them")
+        case .masterBackInElection: ("LeadingAFailover", "A master that is back during the election stays, and its clients wait for about a second.")
+        case .formerMasterReturns: ("LeadingAFailover", "A former master that returns takes writes until an instance notices it, for up to 0.3 s.")
+        case .unattendedChange: ("LeadingAFailover", "If no instance with the setting has seen the change and still runs, the sentinels finish it.")
         case .pauseOutlastsInstance:
-            ("QuickFailover", "If an instance dies during `mastergate failover`, the master takes no writes until its pause of 6 s ends.")
-        case .rescueWithoutRoleFiles: ("QuickFailover", "a restart of all servers leaves no master for `down-after-milliseconds` plus 20 s.")
+            ("LeadingAFailover", "If an instance dies during `mastergate failover`, the master takes no writes until its pause ends.")
+        case .rescueWithoutRoleFiles: ("LeadingAFailover", "a restart of all servers leaves no master for `down-after-milliseconds` plus 20 s.")
         }
     }
 
