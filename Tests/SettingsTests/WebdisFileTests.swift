@@ -130,6 +130,17 @@ import Testing
         #expect(errors(json).contains(message), "\(errors(json))")
     }
 
+    @Test(
+        "given by --config, it gets one error that names the right flag, unless it has our keys too",
+        arguments: [
+            (#"{"redis_host": "a", "http_port": 1, "threads": 2}"#, "a.json: has the keys of Webdis; give this file by --webdis-config"),
+            (#"{"redis_host": "a", "upstream": "b"}"#, "a.json:1:2: redis_host: unknown key"),
+        ])
+    func wrongFlag(json: String, message: String) {
+        let error = #expect(throws: SettingsErrors.self) { try Settings.load(SettingsInput(file: "a.json", readFile: { _ in Array(json.utf8) })) }
+        #expect(error?.description == message)
+    }
+
     @Test("invalid JSON is an error with its line", arguments: ["{\"threads\": 1", "{\"a\"", "{\n  \"threads\": [\n}"])
     func broken(json: String) {
         #expect(errors(json).hasPrefix("webdis.json:"))

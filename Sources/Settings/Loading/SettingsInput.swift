@@ -45,9 +45,15 @@ package struct SettingsInput {
         let webdisCount = entries.count
         if let file {
             do {
-                let parsed = SettingsFile(name: file, bytes: try readFile(file))
-                entries += parsed.entries
-                errors += parsed.errors
+                let bytes = try readFile(file)
+                let parsed = SettingsFile(name: file, bytes: bytes)
+                let isRefused = parsed.errors.contains { !$0.isWarning }
+                if isRefused, WebdisFile.isMeantForWebdisAlone(bytes) {
+                    errors.append(SettingsError(.wholeFile(name: file), key: "", "has the keys of Webdis; give this file by --webdis-config"))
+                } else {
+                    entries += parsed.entries
+                    errors += parsed.errors
+                }
             } catch {
                 errors.append(SettingsError(.wholeFile(name: file), key: "", "cannot be read: \(error)"))
             }

@@ -75,6 +75,12 @@ package struct WebdisFile {
         return document.isJSON && hasKeysOfWebdis(document.root)
     }
 
+    /// Returns whether a file has keys that only Webdis knows, and none that only Mastergate knows.
+    static func isMeantForWebdisAlone(_ bytes: [UInt8]) -> Bool {
+        guard isMeant(by: bytes), let document = try? ParsedDocument.only(in: bytes) else { return false }
+        return !document.root.members.contains { isOnlyOurs($0.key) }
+    }
+
     private static func hasKeysOfWebdis(_ root: YAMLNode) -> Bool {
         root.members.contains { keys.contains($0.key) && SettingKey.named($0.key) == nil }
     }
