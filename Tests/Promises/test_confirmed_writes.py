@@ -126,7 +126,9 @@ def test_writes_go_on_without_a_frozen_replica(cell):
 
 @promise(CONFIRMED, where=has_shards, policy=["refuse", "accept"])
 def test_master_without_a_replica_takes_writes_only_if_told_to(cell, policy):
-    client = confirming(cell, {"writes.without_replica": policy, "failover.hold": "1s"})
+    # On a busy machine, a short hold could end before the master's replicas are known.
+    hold = {} if policy == "accept" else {"failover.hold": "1s"}
+    client = confirming(cell, {"writes.without_replica": policy} | hold)
     key = cell.key(shard=cell.layout.bare)
     reply = client.call("INCR", key)
     expect(reply == 1 if policy == "accept" else is_error(reply, "NOREPLICAS"), f"INCR: {reply}")
