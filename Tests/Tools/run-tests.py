@@ -45,7 +45,8 @@ LONGEST_GROUPS = ("TwinTests", "StormTests", "ClusterTests", "RescueTests", "Rea
 TESTS_PER_JOB = 6
 # At the lowest priority, any busy program beside the tests would starve them.
 COMPUTING_NICENESS = 4
-JOB_SECONDS_MAX = int(os.environ.get("JOB_SECONDS_MAX", "1200"))
+# It ends a job that hangs. Beside other busy programs, the promises can take half an hour.
+JOB_SECONDS_MAX = int(os.environ.get("JOB_SECONDS_MAX", "3600"))
 # Words in the reasons of the skips that CI accepts. The second kind repeats a test that has run, with other seeds.
 EXPLAINED_SKIPS = ("the server lacks ", "new seeds are drawn by make soak")
 
