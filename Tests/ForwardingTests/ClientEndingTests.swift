@@ -9,4 +9,12 @@ import Testing
         peer.silentMilliseconds = 900
         #expect(ClientWait.ending(of: peer, graceMilliseconds: 200, endAge: endAge, .inFlight) == (hasGivenUp ? .gaveUp : .awaitsReplies))
     }
+
+    @Test("a client that wants no replies has not given up") func silenced() {
+        var peer = ClientWait.Peer()
+        peer.input = .ended
+        peer.silentMilliseconds = 900
+        peer.wantsNoReplies = true
+        #expect(ClientWait.ending(of: peer, graceMilliseconds: 200, endAge: 0, .inFlight) == .awaitsReplies)
+    }
 }

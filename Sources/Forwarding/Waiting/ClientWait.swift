@@ -40,6 +40,8 @@ public enum ClientWait: CaseIterable, Sendable {
         public var hasUnsentOutput: Bool = false
         /// Whether an injected fault keeps the next reply from it for ever.
         public var isReplyWithheld: Bool = false
+        /// Whether it has sent CLIENT REPLY OFF, so that it cannot run into a timeout.
+        public var wantsNoReplies: Bool = false
         public var isIdleTimeOver: Bool = false
         public var isLoginTimeOver: Bool = false
 
@@ -95,7 +97,7 @@ public enum ClientWait: CaseIterable, Sendable {
     public static func ending(of peer: Peer, graceMilliseconds: Int, endAge: @autoclosure () -> Int, _ wait: @autoclosure () -> ClientWait) -> Ending
     {
         guard peer.input != .open else { return .unseen }
-        guard peer.silentMilliseconds > graceMilliseconds, !peer.hasUnsentOutput else { return .awaitsReplies }
+        guard peer.silentMilliseconds > graceMilliseconds, !peer.hasUnsentOutput, !peer.wantsNoReplies else { return .awaitsReplies }
         // An unread end may have arrived right after the last review.
         let unnoticedMilliseconds: Int = max(endAge(), peer.input == .endsUnread ? reviewMilliseconds : 0)
         guard peer.silentMilliseconds - unnoticedMilliseconds > graceMilliseconds else { return .awaitsReplies }

@@ -88,5 +88,6 @@ extension ClientWait.Peer {
         self.silentMilliseconds = silentMilliseconds
         hasUnsentOutput = socket.unsentBytes > 0
         isReplyWithheld = router?.withholdsNextReply ?? false
+        wantsNoReplies = router?.connection?.silence == .all
     }
 }
