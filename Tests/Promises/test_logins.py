@@ -159,6 +159,20 @@ def test_connections_do_not_pile_up_with_the_logins_of_two_users(cell):
     expect(max(counts) <= 3, f"the two users have {counts} connections")
 
 
+@promise(CALM, [RESP2])
+def test_connections_do_not_pile_up_with_the_logins_of_many_users(cell):
+    gate = cell.own_gate()
+    for number in range(60):
+        set_user(cell, f"{cell.name}-{number}", "secret")
+        log_in(cell, gate, (f"{cell.name}-{number}", "secret")).close()
+        gate.catch_up()
+
+    def count():
+        return sum(server.direct.must("CLIENT", "LIST").count(f" user={cell.name}-") for shard in cell.layout.shards for server in shard.servers)
+
+    expect(eventually(lambda: count() <= 20), f"the users that have left have {count()} connections")
+
+
 @promise(CALM, [RESP2], without=["mirror"])
 def test_other_logins_leave_a_worker_its_former_password(cell):
     gate = cell.own_gate()

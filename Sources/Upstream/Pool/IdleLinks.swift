@@ -6,6 +6,8 @@ import RESP
 public final class IdleLinks: UpstreamLinkOwner {
     /// Redis counts its `timeout` in seconds, so a link that was closed sooner had another reason.
     private static let serverTimeoutMillisecondsMin = 900
+    /// So many links wait for users whose clients have left. More would let many users with short connections fill `maxclients`.
+    private static let departedLinksMax: Int = 16
 
     private unowned let pool: UpstreamPool
     /// Links are closed before the server does so, because a request sent at that moment would be lost. The limit is learned from the first
@@ -173,6 +175,18 @@ public final class IdleLinks: UpstreamLinkOwner {
         }
         link.idleSince = pool.loop.nowMilliseconds
         links.append(link)
+        if link.carried.identity > 0, links.count > Self.departedLinksMax {
+            limitDepartedLinks(sparing: link.carried.identity)
+        }
+    }
+
+    /// - Parameter identity: that of a client that may be just logging in.
+    private func limitDepartedLinks(sparing identity: Int) {
+        func hasDeparted(_ link: UpstreamLink) -> Bool {
+            link.carried.identity != identity && !link.isHeld && pool.users.isUnused(link.carried.identity)
+        }
+        guard links.count(where: hasDeparted) > Self.departedLinksMax, let oldest = links.firstIndex(where: hasDeparted) else { return }
+        links.remove(at: oldest).releaseAnswered()
     }
 
     func removeAll() {
