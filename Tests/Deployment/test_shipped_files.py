@@ -93,6 +93,13 @@ def test_files_by_the_usual_linters():
     check('yamllint', [tool('yamllint'), '--strict', '-d', rules] + files_of('k8s/**/*.yaml') + files_of('docker/**/*.yaml'), cwd=ROOT)
 
 
+@pytest.mark.parametrize('namespace', ['redis', 'svc'])
+def test_names_of_a_volume_are_completed_anew(namespace):
+    script = 'HERE=k8s/base/scripts; eval "$(grep ^in_this_domain $HERE/ask.sh)"; in_this_domain'
+    line = 'replicaof "redis-0.redis.%s.svc.cluster.local." 6379\n'
+    assert check('the filter', ['sh', '-c', script], cwd=ROOT, input=line % namespace, env=dict(os.environ, DOMAIN='.new.svc.cluster.local.')) == line % 'new'
+
+
 def test_compose_file():
     text = check('compose.yaml, completed by podman-compose', [tool('podman-compose'), '-f', 'docker/compose.yaml', '--profile', 'cluster', 'config'], cwd=ROOT)
     problems = []

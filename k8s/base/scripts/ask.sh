@@ -16,7 +16,8 @@ named() {
 # What completes every name, where that is needed.
 completed() { for name in $1; do printf '%s ' "$name${DOMAIN:-}"; done; }
 # A filter that completes names anew, because a volume may come from another namespace.
-in_this_domain() { sed "s/\.[^. ]*\.svc\.[^ \"]*/${DOMAIN:-&}/"; }
+# The pod and its service are matched too, because the namespace may be called svc.
+in_this_domain() { sed "s/\([^. \"]*\.[^. ]*\)\.[^. ]*\.svc\.[^ \"]*/${DOMAIN:+\\1}${DOMAIN:-&}/"; }
 SELF=$SELF${DOMAIN:-}
 SERVERS=$(completed "$(named redis "$SERVERS")")
 SENTINELS=$(completed "$(named sentinel "$SENTINELS")")
