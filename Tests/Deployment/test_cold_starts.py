@@ -9,6 +9,7 @@ import random
 import re
 import shutil
 import signal
+import subprocess
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -253,6 +254,26 @@ def quick_update(site: Site) -> None:
     pods.wait("the replica to have its new master", lambda: master.full_name not in replica.ask("ROLE"), 4)
 
 
+def outside_replica(site: Site) -> None:
+    """A replica that is no pod, and that the sentinels cannot reach, does not delay the master's stop."""
+    master = site.install()
+    flags = [
+        "--replicaof",
+        master.address,
+        "6379",
+        "--masterauth",
+        pods.PASSWORDS["redis"],
+        "--replica-announce-port",
+        "1",
+        "--replica-priority",
+        "0",
+    ]
+    subprocess.Popen(["redis-server", "--dir", site.cluster.folder, *flags], stdout=subprocess.DEVNULL)
+    pods.wait("the sentinels to list it", lambda: all(len(each.ask("SENTINEL", "REPLICAS", "mymaster")) == 3 for each in site.sentinels))
+    delete([master])
+    assert "the sentinels do not reach" not in Path(master.log).read_text()
+
+
 def small_volume(site: Site) -> None:
     for server, megabytes in zip(site.servers, (200, 300, 300), strict=True):
         pods.run("mount", "-t", "tmpfs", "-o", f"size={megabytes}m,uid={pods.USER}", "volume", server.volume)
@@ -336,6 +357,7 @@ TRIALS = [
     first_start_without_a_server,
     only_replicas_are_left,
     quick_update,
+    outside_replica,
     small_volume,
     busybox,
     cluster_node_with_new_volume,

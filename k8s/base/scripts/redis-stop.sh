@@ -61,13 +61,14 @@ release_writes() { ask_self CLIENT UNPAUSE >/dev/null || true; }
 is_failing_over() { ask_sentinel "$1" SENTINEL MASTER "$MASTER_NAME" | grep -A 1 '^flags$' | grep -q failover_in_progress; }
 
 # Prints a replica of this server that the first answering sentinel does not reach, as while the DNS tells a new pod's former address.
+# Other replicas than these pods, such as a copy at another site, may be out of reach for good.
 unreached_replica() {
     linked=$(ask_self INFO replication | sed -n 's/^slave[0-9]*:ip=\([^,]*\),.*/\1/p' | tr '\n' ' ')
     for sentinel in $SENTINELS; do
         listed=$(ask_sentinel "$sentinel" SENTINEL REPLICAS "$MASTER_NAME") || continue
-        printf '%s\n' "$listed" | awk -v linked=" $linked" '
+        printf '%s\n' "$listed" | awk -v linked=" $linked" -v servers=" $SERVERS" '
             field == "ip" { name = $0 }
-            field == "flags" && /s_down|disconnected/ && index(linked, " " name " ") { print name; exit }
+            field == "flags" && /s_down|disconnected/ && index(linked, " " name " ") && index(servers, " " name " ") { print name; exit }
             { field = $0 }'
         return
     done
