@@ -17,6 +17,7 @@ from pathlib import Path
 
 import pods
 import pytest
+import yaml
 from blocking_redis import Redis
 
 START_WAIT_SECONDS = 8
@@ -297,6 +298,11 @@ def busybox(site: Site) -> None:
     time.sleep(2)
     states = [path.read_text().rpartition(")")[2].split()[:2] for path in Path("/proc").glob("[0-9]*/stat") if path.exists()]
     assert ["Z", "1"] not in states, f"{states.count(['Z', '1'])} zombies"
+    frozen = site.servers[2]
+    os.killpg(frozen.process.pid, signal.SIGSTOP)
+    documents = yaml.safe_load_all(Path(pods.BASE, "redis.yaml").read_text())
+    (container, *_) = next(each for each in documents if each["kind"] == "StatefulSet")["spec"]["template"]["spec"]["containers"]
+    assert frozen.spawn(container["livenessProbe"]["exec"]["command"]).wait(60) == 1, "the probe of a frozen server must fail by itself"
     kill(site.all)
     start(site.all[1:])
     site.check_keys(site.await_master())

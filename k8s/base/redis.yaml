@@ -82,7 +82,9 @@ spec:
             timeoutSeconds: 2
           # Any answer will do, also that it is busy or loading. One that is frozen gives none, and its port would still be open.
           livenessProbe:
-            exec: {command: [sh, -c, 'export REDISCLI_AUTH="$(cat "$REDIS_PASSWORD_FILE")"; exec redis-cli ${TLS_DIR:+--tls --cacert "$TLS_DIR/ca.crt"} PING']}
+            # Some kubelets ignore timeoutSeconds, and the timeout of BusyBox would leave a zombie at each probe.
+            exec: {command: [sh, -c, 'export REDISCLI_AUTH="$(cat "$REDIS_PASSWORD_FILE")"; sleep 9 & alarm=$!;
+                (redis-cli ${TLS_DIR:+--tls --cacert "$TLS_DIR/ca.crt"} PING >/dev/null 2>&1; status=$?; kill $alarm; exit $status) & wait $alarm 2>/dev/null && exit 1; wait $!']}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6

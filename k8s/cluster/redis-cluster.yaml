@@ -85,7 +85,9 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 2
           livenessProbe:
-            exec: {command: [sh, -c, 'export REDISCLI_AUTH="$(cat /run/secrets/redis/password)"; exec redis-cli PING']}
+            # Some kubelets ignore timeoutSeconds, and the timeout of BusyBox would leave a zombie at each probe.
+            exec: {command: [sh, -c, 'export REDISCLI_AUTH="$(cat /run/secrets/redis/password)"; sleep 9 & alarm=$!;
+                (redis-cli PING >/dev/null 2>&1; status=$?; kill $alarm; exit $status) & wait $alarm 2>/dev/null && exit 1; wait $!']}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
