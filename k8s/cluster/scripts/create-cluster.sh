@@ -13,7 +13,7 @@ for name in $NODES; do
         sleep 1
         waited=$((waited + 1))
     done
-    address=$(getent ahosts "$name${DOMAIN:-}" | head -n 1 | cut -d ' ' -f 1)
+    address=$({ getent ahostsv4 "$name${DOMAIN:-}" || getent ahosts "$name${DOMAIN:-}"; } | head -n 1 | cut -d ' ' -f 1)
     addresses="$addresses $address:6379"
     known=$(timeout 1 redis-cli -h "$address" CLUSTER INFO | tr -d '\r' | sed -n 's/^cluster_known_nodes://p')
     if [ "$known" -gt 1 ]; then

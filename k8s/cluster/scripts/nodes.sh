@@ -16,11 +16,11 @@ ask() {
     cli 1 "${PASSWORDS%% *}" -h "$host" --raw "$@" 2>/dev/null
 }
 
-# Prints the present addresses of the other nodes, which may be of IPv4 or of IPv6.
+# Prints the present addresses of the other nodes, by IPv6 only if they have no other.
 others() {
     for name in $NODES; do
         name=$name${DOMAIN:-}
-        [ "$name" = "$SELF" ] || getent ahosts "$name" | head -n 1 | cut -d ' ' -f 1
+        [ "$name" = "$SELF" ] || { getent ahostsv4 "$name" || getent ahosts "$name"; } | head -n 1 | cut -d ' ' -f 1
     done
 }
 
