@@ -115,7 +115,8 @@ public struct LinkJournal: ~Copyable {
         scripts = KeyspaceScripts(version)
     }
 
-    public var isIdle: Bool { entries.count == answeredCount && pending.isEmpty && held.count == 0 && framer.isBetweenReplies && sorter.mayInsert }
+    /// Not before the owner has read all released replies. It may send while it reads them, and those replies answer nothing that it sends then.
+    public var isIdle: Bool { entries.isEmpty && pending.isEmpty && held.count == 0 && framer.isBetweenReplies && sorter.mayInsert }
     public var isUncountable: Bool { sorter.isUncountable }
     public var pendingBytes: Int { pending.count }
     public var heldBytes: Int { held.count }

@@ -27,6 +27,18 @@ import Testing
         #expect(link.confirm(early) == "" && link.confirm() == ":7\r\n$1\r\n7\r\n")
     }
 
+    @Test("no read may pass the journal by while the owner is still reading released replies") func idleness() {
+        let link = used()
+        link.send("INCR n")
+        link.receive("+OK\r\n:7\r\n:1\r\n")
+        link.journal.confirmed(link.beginRound())
+        _ = link.journal.takeReleased()
+        let wasIdle = link.journal.isIdle
+        link.journal.forgetReleased()
+        let isIdle = link.journal.isIdle
+        #expect(!wasIdle && isIdle)
+    }
+
     @Test("a batch goes on through SELECT, and a script begins one only after it has ended one", arguments: [":1", "-NOPERM no"])
     func databases(trial: String) {
         let link = used()
