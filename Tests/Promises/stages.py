@@ -94,6 +94,8 @@ CRASH = Stage("crash", crash, replicas=2)
 # The same for confirmed writes, whose marker keys other promises would find.
 CONFIRMED = Stage("confirmed", replicas=2)
 CONFIRMED_CRASH = Stage("confirmed", crash, replicas=2)
+# A steady client sends for as long as the master is dead, so its backlog must not depend on the time that other cells take.
+STEADY_CRASH = Stage("steady", crash, replicas=2)
 # The cells of each replace the master in their own way.
 HANDOVER, FAILBACK, EMPTY_RESTART, STRICT_MASTER = (Stage(cast, replicas=2) for cast in ("handover", "failback", "empty_restart", "strict_master"))
 # The cells of these two empty the servers.
@@ -133,4 +135,4 @@ STALLED = Stage("conditions", conditions.stall)
 # The slowest come first, so that the workers finish together.
 STAGES = [RESCUE, FOLLOWERS, DISTURBED, EVERY_DAY, RELOADED, FAR, SLOW, VERY_SLOW, SLOW_TO_CONNECT, GAP, STALLED]
 STAGES += [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, THERE_AND_BACK, EMPTY_RESTART, MOVED_RESTART, STRICT_MASTER, DURABLE]
-STAGES += [LAGGING, JUDGED, MARKERS, CALM, LOST_LINKS, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]
+STAGES += [STEADY_CRASH, LAGGING, JUDGED, MARKERS, CALM, LOST_LINKS, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]

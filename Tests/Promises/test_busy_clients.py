@@ -8,7 +8,7 @@ from clients import CLOSED, HTTP, RESP2, RESP3, Error, NoReply, is_error, verdic
 from matrix import expect, expect_equal, promise
 from processes import eventually, wait_until
 from servers import LISTENER
-from stages import CALM, CONFIRMED_CRASH, CRASH, Moment
+from stages import CALM, CRASH, STEADY_CRASH, Moment
 from steady import WAYS, SteadyClient
 from test_departures import disconnects, send_and_half_close
 
@@ -43,7 +43,8 @@ def expect_caught_up(steady, way):
     expect_equal(rounds[-1][1], "OK", "the last write")
     # The streams of HTTP/2 have no order.
     for number, (value, _) in enumerate(rounds if way != "http2" else []):
-        expect(not isinstance(value, str) or int(value.rstrip("x")) < number, f"the read of round {number} has seen {value!s:.8}")
+        is_older = not isinstance(value, str) or (value != "OK" and int(value.rstrip("x")) < number)
+        expect(is_older, f"the read of round {number} has seen {value!s:.8}")
     return [reply for both in rounds for reply in both if isinstance(reply, Error | NoReply)]
 
 
@@ -57,12 +58,12 @@ def expect_to_survive_crash(cell, way, settings):
         expect(all(is_error(error) and "unknown" in error.text.lower() for error in errors), f"the errors: {set(errors)}")
 
 
-@promise(CRASH, [RESP2], way=list(WAYS))
+@promise(STEADY_CRASH, [RESP2], way=list(WAYS))
 def test_steady_client_catches_up_after_a_crash(cell, way):
     yield from expect_to_survive_crash(cell, way, {})
 
 
-@promise(CONFIRMED_CRASH, [RESP2], without=["single"], way=["resp", "websocket"])
+@promise(STEADY_CRASH, [RESP2], without=["single"], way=["resp", "websocket"])
 def test_steady_client_catches_up_with_confirmed_writes(cell, way):
     yield from expect_to_survive_crash(cell, way, {"writes.confirm": "replicas"})
 
