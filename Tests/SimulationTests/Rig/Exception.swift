@@ -4,7 +4,7 @@
 enum Exception: CaseIterable {
     // Replies and data
     case oldRead, readLostTwice, suspectedRead, runAtFormerMaster, severalFaults, uncheckedMaster, halfClose, stalledThread, masterTakenBack
-    case readAfterHold, readBeforeWrite, lateSubscriber, behindOverdue
+    case readAfterHold, readBeforeWrite, lateSubscriber, behindOverdue, beyondClientMemory
     // The watch
     case holdAfterAbort, holdAfterHello, holdAcrossReload
     // Groups that an operator must repair
@@ -20,6 +20,8 @@ enum Exception: CaseIterable {
         case .readAfterHold: ("Failover", "After the hold, commands fail at once until a master is back.")
         case .readBeforeWrite: ("RareDifferences", "A read also gets `-UNKNOWN` if a later command of its client may have run and changed its keys.")
         case .behindOverdue: ("Failover", "| is still waiting when the hold ends | `-NOMASTER …`: the command did not run |")
+        case .beyondClientMemory:
+            ("RareDifferences", "Commands in flight beyond that limit are not sent again: those that have not run get `-NOMASTER`.")
         case .lateSubscriber: ("RareDifferences", "Commands wait for the subscribers for at most 10 s, or for 2 s without progress")
         case .suspectedRead: ("RareDifferences", "The same applies if it was the only command running, because it may have crashed the server.")
         case .runAtFormerMaster: ("ConfirmedWrites", "Nothing runs twice in the data that survive.")

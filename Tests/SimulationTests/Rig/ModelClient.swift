@@ -78,6 +78,12 @@ final class ModelClient {
     /// When it has last got a reply, or has sent a command after all were answered.
     var waitingSince: Int { max(unanswered.first?.sentAt ?? timeline.now, commands.prefix(replies.count).last?.answeredAt ?? 0) }
 
+    /// Returns the size of `command` and of the earlier ones that were unanswered at its sending: the most that the proxy may have had to keep.
+    func bytesInFlight(with command: Command) -> Int {
+        let inFlight = commands.prefix(replies.count).filter { $0.answeredAt >= command.sentAt }
+        return inFlight.reduce(0) { $0 + ReplyValue.bulks($1.words).encoded.count }
+    }
+
     var hasTimedOut: Bool {
         guard let timeout = habits.timeoutMilliseconds, let oldestUnansweredAt else { return false }
         return timeline.now - oldestUnansweredAt >= timeout

@@ -1,4 +1,5 @@
 import Bytes
+import RESP
 import Sentinel
 import TestSupport
 
@@ -38,7 +39,7 @@ final class Storm {
     /// The longest poll of a client, and the check that a held one is still there.
     private static let catchingUpMilliseconds = 2500
     /// A busy client fills this within a few commands.
-    private static let clientMemory = "64kb"
+    private static let clientMemoryBytes = 64 << 10
 
     private(set) var faults: [Fault] = []
     let seeding: Seeding
@@ -66,8 +67,8 @@ final class Storm {
         world.flags["failover-hold"] = "\(world.judge.holdMilliseconds)ms"
         world.flags["failover-early-hold"] = world.timeline.random.chance(50) ? "4s" : "\(world.timeline.random.number(300...1000))ms"
         world.flags["sentinel-on-quorum-loss"] = world.timeline.random.chance(30) ? "refuse" : "serve"
-        world.flags["failover-client-memory"] = Self.clientMemory
-        world.flags["redis-link-buffer"] = Self.clientMemory
+        world.flags["failover-client-memory"] = "\(Self.clientMemoryBytes)"
+        world.flags["redis-link-buffer"] = "\(Self.clientMemoryBytes)"
         world.flags["redis-warm-links"] = "\(ConnectionJudge.warmLinkCount)"
         world.flags["redis-idle-link-timeout"] = "\(ConnectionJudge.idleLinkMilliseconds)ms"
         features = SeededGenerator(seed: world.seed)
@@ -99,8 +100,7 @@ final class Storm {
             }
         }
         world.judge.replyArrived = { [weak self] reply, command in
-            // A WebSocket reads on after its close frame, and so sees the refusal by which its waiting write is dropped.
-            if self?.world.clients[command.clientNumber].isOpen ?? false || reply.errorCode != "NOREPLICAS" {
+            if self?.isAboutHold(reply, to: command) ?? false {
                 self?.holdJudge.replyArrived(reply, to: command)
             }
             if let self, holdJudge.isHoldOver(at: command.answeredAt) {
@@ -117,6 +117,16 @@ final class Storm {
             guard let self, !self.world.judge.mayEndWebSubscription() else { return }
             pageViolations.append("at \(timeline.now) the page's subscription is ended within the hold")
         }
+    }
+
+    /// Returns false for a refusal that does not claim the end of a hold.
+    private func isAboutHold(_ reply: ReplyValue, to command: ModelClient.Command) -> Bool {
+        let client = world.clients[command.clientNumber]
+        // A WebSocket reads on after its close frame, and so sees the refusal by which its waiting write is dropped.
+        guard client.isOpen || reply.errorCode != "NOREPLICAS" else { return false }
+        let hasOwnLink = [.option, .subscription].contains(client.habits.state)
+        guard hasOwnLink, case .error(let words) = reply, words.contains("while the command was being sent") else { return true }
+        return !world.judge.exceptions.grant(.beyondClientMemory, if: client.bytesInFlight(with: command) > Self.clientMemoryBytes)
     }
 
     /// Draws the settings by which an instance acts.
