@@ -21,8 +21,8 @@ public struct LinkJournal: ~Copyable {
         public var holdMilliseconds = 0
         /// The hold counts from here for all writes, if that is earlier than their own wait.
         public var lacksReplicasSince: Int?
-        /// Returns whether the client has left whose request begins that many bytes before the end. Nil unless writes have waited for long.
-        public var hasClientLeft: ((_ bytesLeft: Int) -> Bool)?
+        /// Returns whether to drop the write that begins that many bytes before the end, as its client has left. Nil unless writes have waited for long.
+        public var dropsWrite: ((_ bytesLeft: Int) -> Bool)?
         /// Returns the marker to make now; nil if there can be none.
         public var marker: (_ database: Int) -> Marker? = { _ in nil }
         /// The tag of the master's markers.
@@ -172,7 +172,7 @@ public struct LinkJournal: ~Copyable {
             } else {
                 // What was decided for a plain write holds for those right behind it.
                 let leadsRun = piece.kind == .plain && piece.writes && piece.isFirst && sorter.mayInsert && openMark != nil && conditions.mayWrite
-                let takesRun: Bool = leadsRun && conditions.hasClientLeft == nil
+                let takesRun: Bool = leadsRun && conditions.dropsWrite == nil
                 let run = takesRun ? sorter.plainWrites(in: rest.extracting(piece.byteCount..<rest.count)) : (count: 0, byteCount: 0)
                 let byteCount = piece.byteCount + run.byteCount
                 output.append(UnsafeRawBufferPointer(rebasing: bytes[start..<(start + byteCount)]))
@@ -197,7 +197,7 @@ public struct LinkJournal: ~Copyable {
         let opens = !sorter.isInTransaction && piece.kind == .multi && !sorter.isReadOnlyTransaction(rest)
         let writes = isExec ? sorter.queued.writes : piece.writes || opens
         let waits = writes || holdsReads && (isExec ? sorter.queued.readsData : piece.readsData)
-        if writes, !opens, !sorter.isInTransaction || isExec, conditions.hasClientLeft?(rest.count) == true {
+        if writes, !opens, !sorter.isInTransaction || isExec, conditions.dropsWrite?(rest.count) == true {
             refused = (isExec, 0)
             return true
         }

@@ -632,6 +632,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func routerDisconnects(_ reason: CloseReason) { close(reason, reason == .clientClosed ? .finishing : .aborting) }
     func linkGaveUpWaiting(_ link: SharedLink) { close(.outputLimit) }
+    func writeWasDropped() { dispatcher.inputEnded(as: .gaveUp, of: owner, at: pool) }
 
     private func releaseAll() {
         http.meter.forget(owner)

@@ -720,6 +720,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     func linkGaveUpWaiting(_ link: SharedLink) { close(.outputLimit) }
+    func writeWasDropped() { dispatcher.inputEnded(as: .gaveUp, of: owner, at: pool) }
 
     func evict() {
         let requests = dispatcher.eviction(of: owner, ownLink: own?.link, in: context)

@@ -82,6 +82,24 @@ import Testing
         }
     }
 
+    @Test("once a write of a departed WebSocket is dropped for want of replicas, no later one runs", arguments: [0, 50, 100, 150, 200])
+    func departureWithoutReplicas(phaseMilliseconds: Int) throws {
+        try play {
+            $0.flags["writes-confirm"] = "replicas"
+        } _: { scene in
+            let world = scene.world
+            let socket = Client(WebSocketWay.init, scene, sending: [["SUBSCRIBE", "news"]])
+            for server in world.servers { server.tellsOffset = false }
+            world.timeline.run(for: 2000 + phaseMilliseconds)
+            for number in 0..<20 { socket.way.send(commands: [["RPUSH", "k", "v\(number)"]]) }
+            socket.way.sayGoodbye()
+            world.timeline.run(for: 1500)
+            for server in world.servers { server.tellsOffset = true }
+            world.timeline.run(for: 3000)
+            #expect(world.servers[0].data.lists["k"] == nil && socket.way.end.isClosed)
+        }
+    }
+
     @Test("nor does anything run if a link finds the returning master before the watch does", arguments: [2000, 2130, 2270, 2400])
     func departureBeforeReturn(afterMilliseconds outage: Int) throws {
         try play {

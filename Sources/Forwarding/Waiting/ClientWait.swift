@@ -48,12 +48,12 @@ public enum ClientWait: CaseIterable, Sendable {
         public init() {}
     }
 
-    /// What the end of a client's input means. That is decided once, when the end shows.
+    /// What the end of a client's input means. That is decided when the end shows, and only a dropped write changes it.
     public enum Ending: UInt8, Sendable {
         case unseen
         /// The end has come right behind the requests, as from `printf … | nc`. They all run.
         case awaitsReplies
-        /// The client has run into its timeout. What is sent from now on could overwrite its next writes.
+        /// The client has run into its timeout, or one of its writes was dropped. What is sent from now on could overwrite its next writes.
         case gaveUp
     }
 

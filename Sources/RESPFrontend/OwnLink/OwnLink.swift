@@ -157,7 +157,13 @@ final class OwnLink: UpstreamLinkOwner {
     func linkDrained(_ link: UpstreamLink) { client.balanceReading() }
     func linkTakesRequestsAgain() { client.proceed() }
     func holdBegan() { clientDrained() }
-    func hasClientLeft(ofLast byteCount: Int) -> Bool { client.hasEnded }
+
+    func dropsWrite(ofLast byteCount: Int) -> Bool {
+        guard client.hasEnded else { return false }
+        client.writeWasDropped()
+        return true
+    }
+
     var awaitedReplyCount: Int? { pin.map { $0.areRepliesCounted ? $0.awaitedCount : 0 } ?? 0 }
     var hasOnlyBlockingCommand: Bool { client.session.isBlocking && client.session.awaitedCount == 1 && replies.isClean }
 

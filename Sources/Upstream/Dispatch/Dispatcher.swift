@@ -309,7 +309,7 @@ public struct Dispatcher {
 
     /// Notes what the end of the client's input means. Nothing more is sent for a client that has given up.
     public mutating func inputEnded(as ending: ClientWait.Ending, of owner: RequestLedger.Owner, at pool: UpstreamPool) {
-        assert(self.ending == .unseen, "Cannot decide twice what a client's end means")
+        assert(self.ending == .unseen || ending == .gaveUp, "Cannot take back that a client has given up")
         self.ending = ending
         if ending == .gaveUp {
             pool.context.routers[owner]?.links.isStopped = true

@@ -33,6 +33,8 @@ public protocol SharedLinkUser: AnyObject {
     func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink)
     /// Whether the client has closed its connection, and waits only for what is in flight.
     var hasEnded: Bool { get }
+    /// A write was not sent, because its client has ended. Nothing more may be sent for that client, or later writes would run without it.
+    func writeWasDropped()
     /// The link has waited too long for the client to read.
     func linkGaveUpWaiting(_ link: SharedLink)
 }
@@ -41,6 +43,7 @@ extension SharedLinkUser {
     public func takeLeading(_ bytes: Span<UInt8>, countMax: Int, from link: SharedLink) -> (count: Int, byteCount: Int) { (0, 0) }
     public func socketForSplicing(from link: SharedLink) -> StreamSocket? { nil }
     public func noteSpliced(_ count: Int) {}
+    public func writeWasDropped() {}
     public func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {}
     public func receivedPush(_ message: Span<UInt8>, from link: SharedLink) {}
 }
@@ -776,10 +779,13 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         }
     }
 
-    public func hasClientLeft(ofLast byteCount: Int) -> Bool {
+    public func dropsWrite(ofLast byteCount: Int) -> Bool {
         // A rewritten request has another length on the link than in the ledger.
         guard translations == nil, large == nil, let owner = session.ledger.owner(ofLast: byteCount), owner != .nobody else { return false }
-        return clients[owner]?.hasEnded != false
+        guard let client = clients[owner] else { return true }
+        guard client.hasEnded else { return false }
+        client.writeWasDropped()
+        return true
     }
 
     /// Gives up on a client that others have waited for too long.

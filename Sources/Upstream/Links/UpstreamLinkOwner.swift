@@ -30,8 +30,8 @@ public protocol UpstreamLinkOwner: AnyObject {
     /// How many replies clients await, those to what is being sent included; 0 if replies do not tell what has run. Nil if the owner
     /// sends no requests of clients. Otherwise the owner calls ``UpstreamLink/repliesArrived()``.
     var awaitedReplyCount: Int? { get }
-    /// Returns whether the client has left whose request begins `byteCount` bytes before the end of what the link was given.
-    func hasClientLeft(ofLast byteCount: Int) -> Bool
+    /// Drops the write that begins `byteCount` bytes before the end of what the link was given, if its client has left. Returns whether it has.
+    func dropsWrite(ofLast byteCount: Int) -> Bool
     /// Whether the link can log in again after a change of the password.
     var loginChance: LoginChance { get }
     /// Goes on with another link, after `LoginChance.onNewLink`.
@@ -51,7 +51,7 @@ extension UpstreamLinkOwner {
     public var hasOnlyBlockingCommand: Bool { false }
     public func owedReplyCount(on link: UpstreamLink) -> Int { 0 }
     public var awaitedReplyCount: Int? { nil }
-    public func hasClientLeft(ofLast byteCount: Int) -> Bool { false }
+    public func dropsWrite(ofLast byteCount: Int) -> Bool { false }
     public var loginChance: LoginChance { .notNow }
     public func linkTakesRequestsAgain() {}
     public func replace(_ link: UpstreamLink) {}

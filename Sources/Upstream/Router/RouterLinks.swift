@@ -480,6 +480,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     var replyTaking: ReplyTaking { .marked(replyEnds) }
     func receivesLargeReply(from link: SharedLink) { router.receiver?.receivesLargeReply() }
     func linkGaveUpWaiting(_ link: SharedLink) { router.client.flatMap { context.clients[$0] }?.linkGaveUpWaiting(link) }
+    func writeWasDropped() { router.client.flatMap { context.clients[$0] }?.writeWasDropped() }
     func receivedPush(_ message: Span<UInt8>, from link: SharedLink) { received(push: message, from: link.pool.index) }
 
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {

@@ -101,7 +101,7 @@ final class ConfirmedLink: TurnEndWorker {
         conditions.lacksReplicasSince = pool.writesHeldSince
         conditions.marker = { [self] in nextMarker(database: $0) }
         conditions.markerTag = confirmation.protection.markerTag ?? ""
-        if isLongAgo(blockedSince) { conditions.hasClientLeft = { link.owner?.hasClientLeft(ofLast: $0) == true } }
+        if isLongAgo(blockedSince) { conditions.dropsWrite = { link.owner?.dropsWrite(ofLast: $0) == true } }
         journal.send(to: &output, conditions)
         blockedSince = journal.isBlocked ? blockedSince ?? now : nil
         if !output.isEmpty { output.withUnsafeBytes { socket.send($0) } }
