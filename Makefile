@@ -66,15 +66,18 @@ debug-program: libraries
 demo: libraries redis debug-program
 	@.build/debug/mastergate demo $(DEMO)
 
+FIND_SOURCES = find Package.swift Sources -type f -not -path '*.docc/*'
+
+# A touched program is linked again by the next build, which takes minutes. So it is touched only if make would take it for outdated.
 build: libraries
 	$(RELEASE) --product mastergate
-	@touch $(OPTIMISED)/release/mastergate
+	@[ -z "$$($(FIND_SOURCES) -newer $(OPTIMISED)/release/mastergate)" ] || touch $(OPTIMISED)/release/mastergate
 
 PREFIX ?= /usr/local
 BUILT = $(or $(PROGRAM),.build/release/mastergate)
 
 # A program that is newer than its sources is not built again, so that sudo needs no Swift.
-.build/release/mastergate: Package.swift $(shell find Sources -type f -not -path '*.docc/*')
+.build/release/mastergate: $(shell $(FIND_SOURCES))
 	$(MAKE) build
 
 install: $(BUILT) packaging-tools
