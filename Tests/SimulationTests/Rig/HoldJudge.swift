@@ -36,9 +36,9 @@ struct HoldJudge {
         stalls.append((time.lowerBound, time.upperBound, overlapped?.servedAt ?? servedAt))
     }
 
-    mutating func replyArrived(_ reply: ReplyValue, to command: ModelClient.Command) {
+    mutating func replyArrived(_ reply: ReplyValue, to command: ModelClient.Command, isBeyondClientMemory: Bool) {
         switch reply.errorCode {
-        case "NOMASTER": judge(reply, to: command, outageSince: servedAt)
+        case "NOMASTER": judge(reply, to: command, outageSince: servedAt, isBeyondClientMemory: isBeyondClientMemory)
         case "NOREPLICAS":
             // Over HTTP, a refusal arrives together with the later replies of its pipeline.
             let isFromLastOutage = command.sentAt < writeOutage.end && command.answeredAt <= writeOutage.end + Self.toleranceMilliseconds
@@ -56,7 +56,7 @@ struct HoldJudge {
         }
     }
 
-    private mutating func judge(_ refusal: ReplyValue, to command: ModelClient.Command, outageSince: Int) {
+    private mutating func judge(_ refusal: ReplyValue, to command: ModelClient.Command, outageSince: Int, isBeyondClientMemory: Bool = false) {
         let waited = command.answeredAt - min(command.sentAt, outageSince)
         let least = holdMilliseconds - Self.toleranceMilliseconds
         if command.answeredAt - command.sentAt >= least {
@@ -72,6 +72,7 @@ struct HoldJudge {
             command.answeredAt <= stall.end + Self.toleranceMilliseconds && holdEnds.values.contains { $0 > stall.start }
         }
         guard !exceptions.grant(.stalledThread, if: stalls.count > 1 && hasHoldEndedInStall) else { return }
+        guard !exceptions.grant(.beyondClientMemory, if: isBeyondClientMemory) else { return }
         violations.append("at \(command.answeredAt) \(command.words) is refused after an outage of at most \(waited) ms: \(refusal)")
     }
 }

@@ -100,8 +100,9 @@ final class Storm {
             }
         }
         world.judge.replyArrived = { [weak self] reply, command in
-            if self?.isAboutHold(reply, to: command) ?? false {
-                self?.holdJudge.replyArrived(reply, to: command)
+            // A WebSocket reads on after its close frame, and so sees the refusal by which its waiting write is dropped.
+            if let client = self?.world.clients[command.clientNumber], client.isOpen || reply.errorCode != "NOREPLICAS" {
+                self?.holdJudge.replyArrived(reply, to: command, isBeyondClientMemory: Self.isBeyondClientMemory(reply, to: command, of: client))
             }
             if let self, holdJudge.isHoldOver(at: command.answeredAt) {
                 self.world.judge.timesAfterHold.insert(command.answeredAt)
@@ -119,14 +120,11 @@ final class Storm {
         }
     }
 
-    /// Returns false for a refusal that does not claim the end of a hold.
-    private func isAboutHold(_ reply: ReplyValue, to command: ModelClient.Command) -> Bool {
-        let client = world.clients[command.clientNumber]
-        // A WebSocket reads on after its close frame, and so sees the refusal by which its waiting write is dropped.
-        guard client.isOpen || reply.errorCode != "NOREPLICAS" else { return false }
+    /// Returns whether `reply` refuses a command that the proxy had no room to keep.
+    private static func isBeyondClientMemory(_ reply: ReplyValue, to command: ModelClient.Command, of client: ModelClient) -> Bool {
         let hasOwnLink = [.option, .subscription].contains(client.habits.state)
-        guard hasOwnLink, case .error(let words) = reply, words.contains("while the command was being sent") else { return true }
-        return !world.judge.exceptions.grant(.beyondClientMemory, if: client.bytesInFlight(with: command) > Self.clientMemoryBytes)
+        guard hasOwnLink, case .error(let words) = reply, words.contains("while the command was being sent") else { return false }
+        return client.bytesInFlight(with: command) > clientMemoryBytes
     }
 
     /// Draws the settings by which an instance acts.
