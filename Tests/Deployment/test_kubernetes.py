@@ -46,7 +46,12 @@ def make_images(folder, scenarios, program):
             run('buildah', 'bud', '--network', 'host', '--format', 'docker', *options, '-t', IMAGES[name], place)
         else:
             run('podman', 'tag', containers.REDIS, IMAGES[name])
-        run('podman', 'save', '--format', 'docker-archive', '-o', place + '.tar', IMAGES[name])
+        tags = [IMAGES[name]]
+        if name == 'mastergate':
+            # The manifests of the last release ask for the image of their own version.
+            tags.append(f"{IMAGES[name].rpartition(':')[0]}:{kubernetes_upgrade.LAST_VERSION}")
+            run('podman', 'tag', *tags)
+        run('podman', 'save', '--format', 'docker-archive', '-o', place + '.tar', *tags)
     tell('images are made')
 
 
