@@ -152,17 +152,23 @@ def test_client_that_leaves_after_a_large_reply_costs_no_link(cell):
     expect(opened <= 15, f"{opened} links for 30 clients")
 
 
+def waiting_source_ports(server_ports):
+    rows = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()[1:]]
+    return {(row[1], row[2]) for row in rows if row[3] == TIME_WAIT and int(row[2].split(":")[1], 16) in server_ports}
+
+
 @promise(CALM, [RESP2])
 def test_short_subscriptions_leave_no_port_waiting(cell):
     gate = cell.relayed_gate()
+    ports = {cell.relays.port_of(server) for server in cell.relays.listeners}
+    # A relay may have got the port of another test's server, whose closed connections wait for a minute.
+    waiting_before = waiting_source_ports(ports)
     for _ in range(30):
         client = cell.connect(gate)
         client.send("SUBSCRIBE", cell.key())
         client.message()
         client.close()
     gate.catch_up()
-    ports = {f"{cell.relays.port_of(server):04X}" for server in cell.relays.listeners}
-    rows = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()[1:]]
-    waiting = sum(row[3] == TIME_WAIT and row[2].split(":")[1] in ports for row in rows)
+    waiting = len(waiting_source_ports(ports) - waiting_before)
     # The watch closes a few connections of its own.
     expect(waiting < 15, f"{waiting} source ports wait after 30 clients")
