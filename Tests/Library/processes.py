@@ -77,13 +77,14 @@ class Ports:
 
     ALL = range(10000, 15000)
     BLOCK = 200
+    REFUSED_BY_BROWSERS = 10080
 
     def __init__(self):
         self.lock = threading.Lock()
         for first in self.ALL[:: self.BLOCK]:
             self.claim = listen(first)
             if self.claim:
-                self.free = list(range(first + 1, first + self.BLOCK))
+                self.free = [port for port in range(first + 1, first + self.BLOCK) if port != self.REFUSED_BY_BROWSERS]
                 return
         raise AssertionError(f"every block of ports in {self.ALL} is taken")
 

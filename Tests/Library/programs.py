@@ -1,23 +1,22 @@
 """Ports and child processes for a check that is a program of its own. The processes end with that program."""
 
 import atexit
-import contextlib
-import socket
 import subprocess
 from collections.abc import Sequence
 from pathlib import Path
 from typing import IO, Any
 
-from backends import end_servers
-from processes import HOST
+from backends import end_servers, shared_ports
 
 ROOT = str(Path(__file__).resolve().parents[2])
 PROCESSES: list[subprocess.Popen[Any]] = []
 
 
 def free_ports(count: int) -> list[int]:
-    with contextlib.ExitStack() as stack:
-        return [stack.enter_context(socket.create_server((HOST, 0))).getsockname()[1] for _ in range(count)]
+    """The kernel may choose the same port twice before anybody listens there. These ports come again only after the rest of their block."""
+    ports: list[int] = [shared_ports().take() for _ in range(count)]
+    shared_ports().give_back(ports)
+    return ports
 
 
 def free_port() -> int:
