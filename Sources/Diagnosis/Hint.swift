@@ -33,7 +33,7 @@ package enum Hint: CaseIterable, Sendable {
 
     var price: String {
         switch self {
-        case .leader: "Each restart of the master moves it to a replica."
+        case .leader: "Nearly every restart of the master moves it to a replica."
         case .confirmation: "Writes are slower, and a failover needs two replicas."
         case .connections: "A client library may then repeat a write."
         }

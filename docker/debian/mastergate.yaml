@@ -38,7 +38,7 @@ http:
 # Three choices that are off by default. `mastergate doctor` tells which of them would work for your servers.
 
 # Gain: A crashed master is replaced at once, without the long timeout.
-# Price: Each restart of the master moves it to a replica.
+# Price: Nearly every restart of the master moves it to a replica.
 # failover.leader: mastergate
 
 # Gain: An acknowledged write survives a failover.
