@@ -56,7 +56,8 @@ struct RunCommand: ParsableCommand, SettingsOptions {
                 return try source.load(documents: documents)
             }
         } catch {
-            let hint = "\(error)".hasSuffix("Address already in use") ? "; choose another one with --listen, --http or --admin" : ""
+            let remedy: String = ". Stop the program that listens there, or change the setting with this address, such as --listen or --http."
+            let hint: String = "\(error)".hasSuffix("Address already in use") ? remedy : ""
             StandardStreams.writeError("mastergate: \(error)\(hint)\n")
             throw ExitCode(1)
         }

@@ -82,7 +82,7 @@ extension RealServers {
             let result = try Program.run(
                 ["--upstream", "127.0.0.1:\(redis.port)", "--listen", "127.0.0.1:\(redis.port)", "--admin", "off"], in: redis.folder)
             #expect(result.code == 1)
-            #expect(result.output.contains("listen on 127.0.0.1:\(redis.port): Address already in use"))
+            #expect(result.output.contains("listen on 127.0.0.1:\(redis.port): Address already in use. Stop the program that listens there"))
         }
 
         @Test("a port in use at the loopback address of IPv6 prevents the start as well") func aPortInUseAtTheIPv6Loopback() throws {
