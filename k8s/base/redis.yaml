@@ -78,6 +78,8 @@ spec:
             exec:
               command: [sh, -c, 'REDISCLI_AUTH=$(cat "$REDIS_PASSWORD_FILE") redis-cli ${TLS_DIR:+--tls --cacert "$TLS_DIR/ca.crt"} INFO replication |
                         grep -q -e ^role:master -e ^master_link_status:up']
+            # For 30 s, the DNS may still tell the sentinels this pod's former address, and they could not hand the master over to it.
+            initialDelaySeconds: 35
             periodSeconds: 5
             timeoutSeconds: 2
           # Any answer will do, also that it is busy or loading. One that is frozen gives none, and its port would still be open.

@@ -107,6 +107,8 @@ spec:
           readinessProbe:
             exec:
               command: [sh, -c, 'REDISCLI_AUTH=$(cat "$REDIS_PASSWORD_FILE") {{ $ask }} INFO replication | grep -q -e ^role:master -e ^master_link_status:up']
+            # For 30 s, the DNS may still tell the sentinels this pod's former address, and they could not hand the master over to it.
+            initialDelaySeconds: 35
             periodSeconds: 5
             timeoutSeconds: 2
           # Any answer will do. One that is frozen gives none.
