@@ -73,7 +73,7 @@ def upgrade(cluster: Kubernetes, image: str, space: Space, writers: type[Writers
         assert _sentinel_ids(space) == sentinels, "a sentinel has lost its file"
         assert "redis-passwords" not in space.kubectl("get", "pods", "-o", "json"), "a pod of the earlier release is left"
         values = space.client().command("MGET", *(f"kept:{number}" for number in range(KEYS)))
-        assert values == [str(number) for number in range(KEYS)], "data is lost"
+        assert values == [str(number) for number in range(KEYS)], f"the kept keys are not served: {str(values)[:200]}"
         # From now on nothing more is needed.
         run("kubectl", "apply", "-k", str(after / OVERLAY))
         space.check_redis_version()
