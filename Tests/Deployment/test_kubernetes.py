@@ -20,6 +20,8 @@ IMAGES = {'pause': 'localhost/pause:1', 'redis': 'docker.io/library/redis:' + im
           'hit-counter': 'docker.io/library/hit-counter:1', 'traefik': kubernetes_ingress.IMAGE}
 # The images that only some scenarios need.
 NEEDED_BY = {'hit-counter': {'demonstration', 'redis_cluster', 'components'}, 'traefik': {'ingress'}}
+# That of each server, in k8s/base/redis.yaml.
+READINESS_DELAY_SECONDS = 35
 REDIS_PODS, ALL_SERVERS = 'app.kubernetes.io/name=redis', 'app.kubernetes.io/name in (redis,sentinel)'
 MASTERGATE_PODS = 'app.kubernetes.io/name=mastergate'
 BEGAN = time.monotonic()
@@ -121,7 +123,7 @@ class Space:
 
     def roll_out(self, *sets):
         for name in sets:
-            wait(name + ' to be rolled out', lambda: self.is_rolled_out(name), 180)
+            wait(name + ' to be rolled out', lambda: self.is_rolled_out(name), 180 + 3 * READINESS_DELAY_SECONDS)
 
     def is_rolled_out(self, name):
         found = json.loads(self.kubectl('get', name, '-o', 'json'))
@@ -417,7 +419,7 @@ def chart(cluster):
     space.check_findings()
     assert Redis(26379, space.address()).command('SENTINEL', 'GET-MASTER-ADDR-BY-NAME', 'mymaster') == ['mastergate.chart', '6379']
     writers = Writers(space)
-    run('helm', 'upgrade', 'mastergate', place, '--wait', '--timeout', '180s', '--set', 'redis.resources.limits.memory=1Gi', *options)
+    run('helm', 'upgrade', 'mastergate', place, '--wait', '--timeout', '280s', '--set', 'redis.resources.limits.memory=1Gi', *options)
     space.roll_out('statefulset/mastergate-redis')
     writers.finish('the chart installed, tested and upgraded')
     run('kubectl', 'delete', 'namespace', space.name)
