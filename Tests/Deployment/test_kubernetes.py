@@ -117,6 +117,9 @@ class Space:
     def status(self):
         return self.kubectl('exec', 'deploy/mastergate', '--', 'mastergate', 'status')
 
+    def master_pod(self):
+        return self.status().split('\nmymaster: ')[1].split('.')[0]
+
     def check_findings(self, deployment='mastergate'):
         program = ['kubectl', '-n', self.name, 'exec', 'deploy/' + deployment, '--', 'mastergate']
         tell('%s/%s: %s' % (self.name, deployment, findings.check_none(program, ['--config', '/etc/mastergate/mastergate.yaml'])))
@@ -227,7 +230,7 @@ def demonstration(cluster):
     space.check_findings()
 
     writers = Writers(space)
-    space.kubectl('delete', 'pod', 'redis-0')
+    space.kubectl('delete', 'pod', space.master_pod())
     space.roll_out('statefulset/redis')
     writers.finish('the master pod deleted')
 
@@ -297,8 +300,7 @@ def fill_memory(space):
 
 
 def lose_a_node(cluster, space):
-    master = space.status().split('\nmymaster: ')[1].split('.')[0]
-    name = space.kubectl('get', 'pod', master, '-o', 'jsonpath={.spec.nodeName}')
+    name = space.kubectl('get', 'pod', space.master_pod(), '-o', 'jsonpath={.spec.nodeName}')
     lost = next(node for node in cluster.nodes if node.name == name)
     cluster.reach_services_by(next(node for node in cluster.nodes if node is not lost))
     writers = Writers(space)
