@@ -70,7 +70,8 @@ def upgrade(cluster: Kubernetes, image: str, space: Space, writers: type[Writers
         settle(space)
 
         assert _claims(space) == claims, f"the volumes were {claims}, and are {_claims(space)}"
-        assert _sentinel_ids(space) == sentinels, "a sentinel has lost its file"
+        ids = _sentinel_ids(space)
+        assert ids == sentinels, f"the sentinels had the ids {sentinels}, and have {ids}"
         assert "redis-passwords" not in space.kubectl("get", "pods", "-o", "json"), "a pod of the earlier release is left"
         values = space.client().command("MGET", *(f"kept:{number}" for number in range(KEYS)))
         assert values == [str(number) for number in range(KEYS)], f"the kept keys are not served: {str(values)[:200]}"
