@@ -162,6 +162,8 @@ class Kubernetes:
     def __init__(self, folder, nodes=3):
         self.folder, self.processes = folder, []
         os.environ['KUBECONFIG'] = self.path('admin.conf')
+        # Over a WebSocket, `kubectl exec` now and then adds a complaint of its own to the command's output.
+        os.environ['KUBECTL_REMOTE_COMMAND_WEBSOCKETS'] = 'false'
         self.nodes = [Node(self, number) for number in range(1, nodes + 1)]
 
     def path(self, name):
