@@ -17,7 +17,8 @@ CACHE = ' --cache-keys key*'
 LOADS = [(name, name, '') for name in 'get set get_p16 set_p16 ping1 c1000 multi script hget hpipe hput hpost h1000 h1'.split()] + [
     ('cache:' + name, name, CACHE) for name in 'get get_p16 keys_p16 set setkeys_p16 multi hget hpipe hput'.split()]
 PER_SECOND_MAX = 6000
-SHORT_ROUNDS, LONG_ROUNDS, TURN_SECONDS = 2, 32, .025
+# What 1,000 new clients allocate varies by thousands between runs, so the long run must take seconds.
+SHORT_ROUNDS, LONG_ROUNDS, TURN_SECONDS = 2, 128, .025
 
 
 class Counter:
