@@ -13,7 +13,10 @@ PROCESSES: list[subprocess.Popen[Any]] = []
 
 
 def free_ports(count: int) -> list[int]:
-    """The kernel may choose the same port twice before anybody listens there. These ports come again only after the rest of their block."""
+    """Returns ports of this process's own block, because the kernel may choose the same port twice before anybody listens there.
+
+    The ports go to the end of the block's queue at once, so that no caller has to give them back.
+    """
     ports: list[int] = [shared_ports().take() for _ in range(count)]
     shared_ports().give_back(ports)
     return ports
