@@ -9,11 +9,14 @@ final class HTTP2Way: ClientWay {
 
     let end: WireEnd
     var valueArrived: (ReplyValue) -> Void = { _ in }
+    /// Reports a reply that has arrived while earlier commands are unanswered, with the number of those. `valueArrived` reports it again.
+    var valueOvertook: (ReplyValue, _ earlierCount: Int) -> Void = { _, _ in }
     var peerClosed: () -> Void = {}
     private let peer = HTTP2Peer()
     private var input: WebInput?
     private var unsent: [[String]] = []
     private var awaited: [Int32] = []
+    private var overtakers: Set<Int32> = []
     private var nextStream: Int32 = 1
 
     init(_ end: WireEnd) {
@@ -34,10 +37,23 @@ final class HTTP2Way: ClientWay {
     private func read() {
         guard let input else { return }
         peer.read(exchange(&input.bytes, with: []))
-        while let stream = awaited.first, case let response = peer.response(stream), response.isOver {
+        while let stream = awaited.first, let reply = reply(on: stream) {
             awaited.removeFirst()
-            valueArrived(response.isWhole ? ReplyValue(body: response.body).inRedisWords : .error("RESET of stream \(stream)"))
+            overtakers.remove(stream)
+            valueArrived(reply)
+        }
+        for (earlierCount, stream) in awaited.enumerated() where !overtakers.contains(stream) {
+            guard let reply = reply(on: stream) else { continue }
+            overtakers.insert(stream)
+            valueOvertook(reply, earlierCount)
         }
         send(commands: [])
+    }
+
+    /// Returns nil until the response has ended.
+    private func reply(on stream: Int32) -> ReplyValue? {
+        let response = peer.response(stream)
+        guard response.isOver else { return nil }
+        return response.isWhole ? ReplyValue(body: response.body).inRedisWords : .error("RESET of stream \(stream)")
     }
 }

@@ -19,6 +19,8 @@ final class ModelClient {
         var oldestSentAt = 0
         var answeredAt = 0
         var clientNumber = 0
+        /// Whether its reply has arrived before that of an earlier command, and so before `answeredAt`. Only HTTP/2 allows that.
+        var hasOvertaken = false
 
         func writes(_ key: String) -> Bool { kind == .write && words[1] == key }
     }
@@ -64,6 +66,7 @@ final class ModelClient {
         case .http2: connection = HTTP2Way(end)
         }
         connection.valueArrived = { [unowned self] in received($0) }
+        (connection as? HTTP2Way)?.valueOvertook = { [unowned self] in receivedEarly($0, to: replies.count + $1) }
         connection.peerClosed = { [unowned self] in
             guard !hasLeft else { return }
             judge.proxyClosed(self)
@@ -125,6 +128,15 @@ final class ModelClient {
         case .fin: connection.sayGoodbye()
         case .reset: connection.end.abort()
         }
+    }
+
+    private func receivedEarly(_ reply: ReplyValue, to index: Int) {
+        commands[index].hasOvertaken = true
+        var command = commands[index]
+        command.clientNumber = number
+        command.answeredAt = timeline.now
+        timeline.note("client\(number) gets \(reply) ahead of earlier replies, for a command sent at \(command.sentAt)")
+        judge.replyOvertook(reply, command)
     }
 
     private func received(_ reply: ReplyValue) {

@@ -100,15 +100,15 @@ final class Storm {
             }
         }
         world.judge.replyArrived = { [weak self] reply, command in
-            // A WebSocket reads on after its close frame, and so sees the refusal by which its waiting write is dropped.
-            if let client = self?.world.clients[command.clientNumber], client.isOpen || reply.errorCode != "NOREPLICAS" {
-                self?.holdJudge.replyArrived(reply, to: command, isBeyondClientMemory: Self.isBeyondClientMemory(reply, to: command, of: client))
+            if !command.hasOvertaken {
+                self?.judgeHold(by: reply, to: command)
             }
             if let self, holdJudge.isHoldOver(at: command.answeredAt) {
                 self.world.judge.timesAfterHold.insert(command.answeredAt)
             }
             self?.survivalJudge?.replyArrived(reply, to: command)
         }
+        world.judge.replyOvertook = { [weak self] in self?.judgeHold(by: $0, to: $1) }
         world.judge.isMasterSilent = { [weak self] in
             guard let self else { return false }
             return departureJudge.isMasterSlow && timeline.now - holdJudge.servedAt >= 2000
@@ -118,6 +118,13 @@ final class Storm {
             guard let self, !self.world.judge.mayEndWebSubscription() else { return }
             pageViolations.append("at \(timeline.now) the page's subscription is ended within the hold")
         }
+    }
+
+    private func judgeHold(by reply: ReplyValue, to command: ModelClient.Command) {
+        let client = world.clients[command.clientNumber]
+        // A WebSocket reads on after its close frame, and so sees the refusal by which its waiting write is dropped.
+        guard client.isOpen || reply.errorCode != "NOREPLICAS" else { return }
+        holdJudge.replyArrived(reply, to: command, isBeyondClientMemory: Self.isBeyondClientMemory(reply, to: command, of: client))
     }
 
     /// Returns whether `reply` refuses a command that the proxy had no room to keep.

@@ -43,6 +43,8 @@ final class WriteJudge {
     var writeIsCommitted: (String) -> Void = { _ in }
     var replyIsSent: (SocketWire) -> Void = { _ in }
     var replyArrived: (ReplyValue, ModelClient.Command) -> Void = { _, _ in }
+    /// Reports a reply at the time at which it overtakes earlier ones. `replyArrived` reports it again, in the order of the commands.
+    var replyOvertook: (ReplyValue, ModelClient.Command) -> Void = { _, _ in }
     var clientLeft: (ModelClient, ModelClient.Closing) -> Void = { _, _ in }
     private let timeline: Timeline
     private var violations: [String] = []
