@@ -27,6 +27,8 @@ def each(names, value):
 
 TOKEN = "a-token-that-is-long-enough"
 NETWORK = ["127.0.0.0/8"]
+# The cache refuses to work beside reads from replicas.
+CACHE = {"cache.keys": ["cached:*"], "redis.read_policy": "master"}
 # These name other servers. test_reloads.py has such changes.
 OTHER_SERVERS = {"upstream", "rules", "resolve"}
 # A link confirms writes in one way for all its life, so these cut the links as a failover does. What is published meanwhile is missed.
@@ -46,8 +48,8 @@ VALUES = {
     "failover.leader": "mastergate",
     "failover.empty_master": "serve",
     "sentinel.on_quorum_loss": "refuse",
-    "cache.keys": ["cached:*"],
-    "cache.commands": {"cache.commands": ["get"], "cache.keys": ["cached:*"]},
+    "cache.keys": CACHE,
+    "cache.commands": {"cache.commands": ["get"], **CACHE},
     "client.accepted_gaps": ["client.password"],
     "memory.max": "1gb",
     "listen.idle_timeout": "1h",
