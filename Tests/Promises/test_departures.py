@@ -123,6 +123,33 @@ def test_pipeline_runs_to_its_end_although_nobody_reads(cell):
     expect(eventually(lambda: cell.stored(cell.key()) == "10"), f"only {cell.stored(cell.key())} of 10 writes have run")
 
 
+@promise(CALM, [RESP2])
+def test_watch_of_a_client_that_leaves_in_a_hold_breaks_no_later_transaction(cell):
+    gate = cell.own_gate()
+    endings = [[["MULTI"], ["INCR", cell.key()], ["EXEC"]], [["MULTI"], ["DISCARD"]], [["UNWATCH"]], [["RESET"]]]
+    leaving = [cell.connect(gate) for _ in endings]
+    for client in leaving:
+        client.must("WATCH", cell.key("watched"))
+    gate.command("PAUSE")
+    for client, ending in zip(leaving, endings, strict=True):
+        client.send_all(ending)
+    gate.catch_up()
+    for client in leaving:
+        client.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        client.close()
+    wait_until(lambda: sum(disconnects(gate).values()) == len(leaving), "the departed clients are let go")
+    gate.command("RESUME")
+    # Together they take every link that was given back.
+    following = [cell.connect(gate) for _ in endings]
+    for client in following:
+        client.must("WATCH", cell.key("unchanged"))
+    cell.connect(gate).must("SET", cell.key("watched"), "changed")
+    for client in following:
+        client.must("MULTI")
+        client.must("SET", cell.key(), "written")
+        expect_equal(client.call("EXEC"), ["OK"], "EXEC")
+
+
 @promise(CALM, [RESP3])
 def test_held_commands_run_only_for_clients_that_stay(cell):
     gate = cell.own_gate()

@@ -89,6 +89,8 @@ public final class ClusterSession {
     public var queuedBytes: Int { transactionRunner?.queuedBytes ?? 0 }
     /// Whether keys are watched on a link.
     public var isWatching: Bool { transactionRunner?.isWatching == true }
+    /// Whether a link may still watch keys. The EXEC or UNWATCH that ends a watch may wait, and is never sent if the client leaves.
+    public var mayLeaveWatchedKeys: Bool { transactionRunner?.hasEverWatched == true && !isIdle }
     /// The master of those keys.
     public var watchingNode: ClusterMap.Node? { transactionRunner?.watchedSlot.flatMap { map.owner(of: $0) } }
     /// The nodes that the client has used, in the order of their lanes.

@@ -27,6 +27,7 @@ final class TransactionRunner {
     /// Their bytes, in whole steps: all threads share the count.
     var queuedBytes: Int { (open?.commands.count ?? 0) & ~0x3FFF }
     var isWatching: Bool { watch != nil }
+    var hasEverWatched: Bool { !watches.isEmpty }
     var holdsUpRequests: Bool { spreading != nil }
     var watchedSlot: Int? { watches.last { $0.endPlace >= session.pending.head }?.slot }
     var trialMaster: ClusterMap.Node? { session.masters.forTrials(watching: watchedSlot) }

@@ -228,7 +228,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         guard entry.isOwn else {
             return entry.link.clientLeft(owner, awaiting: session.awaitedCount(of: entry.node))
         }
-        if leavesTraces || tracking != nil || session.isWatching { link.spend() }
+        if leavesTraces || tracking != nil || session.mayLeaveWatchedKeys { link.spend() }
         if sentScripts.any { link.noteScripts(inTransaction: sentScripts.inTransaction) }
         link.release()
     }
