@@ -115,8 +115,18 @@ class Comparison:
             (reply,) = self.client.take_replies(1)
         return reply
 
+    def due_messages(self, batch):
+        """Redis broadcasts invalidations at the end of a turn of its loop. A RESET in the same pipeline has ended the tracking by then."""
+        is_broadcast = any("BCAST" in step for step in self.sent)
+        messages = []
+        for entry in batch:
+            if is_broadcast and entry.step == "RESET":
+                messages = [message for message in messages if not message.startswith("invalidate")]
+            messages += entry.messages
+        return messages
+
     def missing_messages(self, batch):
-        messages = [message for entry in batch for message in entry.messages]
+        messages = self.due_messages(batch)
         for index, message in enumerate(messages):
             # Redis joins the invalidations of one turn of its loop.
             is_joined = message.startswith("invalidate") and message in messages[:index]
