@@ -110,9 +110,7 @@ import Testing
         #expect(held == "xyz")
     }
 
-    @Test(
-        "a buffer that outgrows a small block changes it for a large spare one, however many small ones there are",
-        .disabled(if: AddressSanitizer.isActive, "the reserve keeps nothing"))
+    @Test("a buffer that outgrows a small block changes it for a large spare one, however many small ones there are")
     func largeSpare() {
         var reserve = ByteBufferReserve()
         for size in [8000] + Array(repeating: 1, count: 100) {
@@ -123,6 +121,9 @@ import Testing
         var buffer = ByteBuffer()
         for piece in ["abc", String(repeating: "x", count: 600)] { Array(piece.utf8).withUnsafeBytes { buffer.append($0, &reserve) } }
         let (held, capacity, spares) = (text(buffer), buffer.capacity, reserve.count)
-        #expect(held == "abc" + String(repeating: "x", count: 600) && capacity == 8192 && spares == 100)
+        #expect(held == "abc" + String(repeating: "x", count: 600))
+        // The address sanitizer must see each block freed, so the reserve keeps none.
+        #expect(spares == (AddressSanitizer.isActive ? 0 : 100))
+        #expect(capacity == (AddressSanitizer.isActive ? 1024 : 8192))
     }
 }
