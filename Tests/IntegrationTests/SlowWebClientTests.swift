@@ -34,7 +34,8 @@ extension RealServers {
 
         @Test("a long answer goes on while its client reads a little, and ends when the client stops") func progress() throws {
             try redis.client().command("SETRANGE", "file", "30000000", "x")
-            let stream = try RESPClient(port: proxy.httpPort).stream
+            // The first byte follows the ETag of the whole value, which takes seconds with the thread sanitizer.
+            let stream = try RESPClient(port: proxy.httpPort, timeoutMilliseconds: 60_000).stream
             try stream.write(Array("GET /GET/file.bin HTTP/1.1\r\nHost: localhost\r\n\r\n".utf8))
             for _ in 0..<40 {
                 #expect(try !stream.read(bytesMax: 64 << 10).isEmpty)
