@@ -46,6 +46,8 @@ struct OwnLinkState: ~Copyable {
     var tie: Tie = .none
     /// Whether the link has all of the ``ClientRecord``.
     var hasClientState: Bool = false
+    /// Whether writes are paused, or the requests of a pause are still in flight.
+    var isBehindPause: Bool = false
     /// Whether only a part of a message has arrived.
     var isMessageBegun: Bool = false
     /// Whether QUIT was sent while replies are not matched: all up to the link's end is for the client, except for its reply.

@@ -46,6 +46,14 @@ public struct Pin {
         record.link.isMessageBegun = isMessageBegun
     }
 
+    /// Notes whether writes are paused. A client without state is behind the pause until it leaves the link, which it has only for that pause.
+    func notePause(_ isPaused: Bool) {
+        guard isPaused || record.link.isBehindPause else { return }
+        let hasCaughtUp = !isPaused && awaitedCount == 0 && !leavesNothing
+        // Where replies are not counted, none would ever make room.
+        record.link.isBehindPause = !hasCaughtUp && !isEndless
+    }
+
     /// Returns the changes to the server's scripts since the last call.
     public func takeScripts() -> [ScriptEvent] { exchange(&record.link.scripts, with: []) }
 

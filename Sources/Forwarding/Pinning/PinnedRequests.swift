@@ -9,6 +9,7 @@ struct PinnedRequests {
     private let binding: Binding
     private let protocolVersion: Int
     private let isRerunning: Bool
+    private let serverIsPaused: Bool
     private let window: PipelineWindow
     private var pin: Pin { Pin(record: record) }
 
@@ -18,6 +19,7 @@ struct PinnedRequests {
         rules = session.rules
         protocolVersion = session.state.protocolVersion
         isRerunning = session.isRerunning
+        serverIsPaused = session.serverIsPaused
         window = session.window
     }
 
@@ -25,6 +27,7 @@ struct PinnedRequests {
     var isOnlyListening: Bool { record.standing.isSubscribed && protocolVersion == 2 }
     /// The rest of the memory is for the request that crosses this line.
     private var keptBytesMax: Int { rules.clientMemoryBytes / 4 * 3 }
+    private var canKeepMore: Bool { record.link.sent.totalBytes < keptBytesMax }
     private var mayQueueNext: Bool { record.transaction.isOpen || record.link.asksForTransaction }
     /// Whether Redis would run the next command at once, and answer it.
     private var runsNext: Bool { record.link.answersNext && !record.link.isUnconfirmed && !mayQueueNext && !isOnlyListening }
@@ -131,10 +134,13 @@ struct PinnedRequests {
         return .translate(.cursor, nil, end: start + frame.byteCount)
     }
 
-    /// A long pipeline goes on only while its requests can be kept for a failover.
+    /// A long pipeline goes on only while its requests can be kept for a failover. So does every pipeline during a pause: a failover often
+    /// follows, and the server would not run more anyway. The rest waits for the paused requests, so that the limit ends after one round trip.
     private func hasRoom(awaitedMax: Int) -> Bool {
         let count = record.link.awaited.count
-        return count < awaitedMax && (count < rules.inFlightMax || record.link.sent.totalBytes < keptBytesMax)
+        guard count < awaitedMax else { return false }
+        guard record.link.isBehindPause else { return count < rules.inFlightMax || canKeepMore }
+        return count == 0 || serverIsPaused && canKeepMore
     }
 
     /// Returns whether a request must wait for the replies in flight.
@@ -220,7 +226,7 @@ struct PinnedRequests {
 
     /// Begins to send a large request in pieces. Returns false if it must wait.
     func beginStreaming(_ request: ClientRequest) -> Bool {
-        guard !mustWait(request.kind, byteCount: .max), pin.awaitedCount < rules.inFlightMax else { return false }
+        guard !mustWait(request.kind, byteCount: .max), hasRoom(awaitedMax: rules.inFlightMax) else { return false }
         if expect(request.kind, argumentCount: request.argumentCount, blocks: request.blocks, arguments: []), rules.keepsClients {
             record.link.sent.appendBegun(request.kind, at: record.link.nowMilliseconds)
         }
