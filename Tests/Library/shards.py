@@ -102,6 +102,8 @@ class SentinelShard(PromotingShard):
         for replica in self.replicas:
             replica.direct.must("INFO", "server")
         self.sentinel.start()
+        # A command such as `migrate` connects only once.
+        self.sentinel.connect().close()
 
     def pool(self):
         return {"sentinel": {"addresses": [self.sentinel.address]}}
