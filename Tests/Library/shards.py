@@ -158,9 +158,9 @@ def form_cluster(shards):
 
     def line(node, viewer, role, master, epoch, slots=""):
         flags = f"myself,{role}" if node is viewer else role
-        # Valkey crashes at SPUBLISH on a master that has neither a replica nor the ID of a shard.
-        is_alone = any(shard.servers == [node] for shard in shards)
-        details = f",,shard-id={name(node)}" if is_alone and version() >= (7, 2) else ""
+        # Without the ID of a shard, each node makes up its own. Valkey can then leave a replica behind its dead master, or crash at SPUBLISH.
+        shard_name = next(name(shard.master) for shard in shards if node in shard.servers)
+        details = f",,shard-id={shard_name}" if version() >= (7, 2) else ""
         return f"{name(node)} {node.address}@{node.bus}{details} {flags} {master} 0 0 {epoch} connected {slots}".strip()
 
     count = len(shards)
