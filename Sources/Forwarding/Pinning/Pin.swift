@@ -46,7 +46,9 @@ public struct Pin {
         record.link.isMessageBegun = isMessageBegun
     }
 
-    /// Notes whether writes are paused. A client without state is behind the pause until it leaves the link, which it has only for that pause.
+    /// Notes whether writes are paused. After a pause, the client stays behind it until the paused requests have their replies.
+    ///
+    /// A client without state has this link only because of the pause. It stays behind the pause until it returns to a shared link.
     func notePause(_ isPaused: Bool) {
         guard isPaused || record.link.isBehindPause else { return }
         let hasCaughtUp = !isPaused && awaitedCount == 0 && !leavesNothing
