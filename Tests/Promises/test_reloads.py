@@ -130,9 +130,9 @@ def test_blocked_client_follows_a_reload(cell, change, command):
     expect(eventually(lambda: not blocked_count(old.shard)), "a link is still blocked at the former pool")
 
 
-@promise(CALM, [RESP2], where=fleet)
-def test_blocked_client_follows_a_reload_without_idle_links(cell):
-    operator = Operator(cell, ["upstream", "new_upstream"], {"redis.warm_links": 0})
+@promise(CALM, [RESP2], where=fleet, change=["upstream_to_new_upstream", "clustered_pool_to_pool"])
+def test_blocked_client_follows_a_reload_without_idle_links(cell, change):
+    operator = Operator(cell, change.split("_to_"), {"redis.warm_links": 0})
     old, new = operator.series
     client = connect(cell, operator.gate)
     client.send("BLPOP", cell.key(), 0)

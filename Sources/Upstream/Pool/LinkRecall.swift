@@ -9,7 +9,6 @@ public final class LinkRecall {
 
     private unowned let pool: UpstreamPool
     private var links: [ObjectKey: (link: UpstreamLink, endsBlocking: Bool, since: Int)] = [:]
-    private var unblockings: [Unblocking] = []
     private var isOpeningMessenger = false
 
     init(_ pool: UpstreamPool) { self.pool = pool }
@@ -22,7 +21,6 @@ public final class LinkRecall {
     }
 
     func proceed() {
-        if !unblockings.isEmpty { unblockings.removeAll(where: \.isOver) }
         guard !links.isEmpty else { return }
         var blocked: [(link: UpstreamLink, id: Int)] = []
         // A command that was sent just now may not be blocked yet.
@@ -40,7 +38,7 @@ public final class LinkRecall {
         }
         guard !blocked.isEmpty else { return }
         guard let messenger = pool.idle.takeMessenger() else { return openMessenger() }
-        if let unblocking = Unblocking(pool, links: blocked, makeMessenger: { _ in messenger }) { unblockings.append(unblocking) }
+        pool.unblockings.begin(blocked) { _ in messenger }
     }
 
     private func openMessenger() {

@@ -87,7 +87,7 @@ final class LoginRenewal {
             let blocked = pool.links.all.values.filter(isBlocked).prefix(Self.unblockedMax)
             guard !blocked.isEmpty else { return pool.idle.keep(messenger) }
             let links = blocked.compactMap { link in link.serverID.map { (link, $0) } }
-            unblocking = Unblocking(pool, links: links) { _ in messenger }
+            unblocking = pool.unblockings.begin(links) { _ in messenger }
             nextQuestionAt = 0
         }
     }

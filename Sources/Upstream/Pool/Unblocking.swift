@@ -2,7 +2,7 @@ import EventLoop
 import Forwarding
 import RESP
 
-/// Ends clients' blocking commands, such as BLPOP, at a server that is no longer the master.
+/// Ends clients' blocking commands, such as BLPOP, at a server that is no longer the master, or on links that a reload replaces.
 ///
 /// If their links were just cut, it would be unknown whether an element was taken for them. So the server, if it can still be
 /// reached, is asked over another link to end these commands. A client whose command was ended has taken nothing, and continues
@@ -11,11 +11,17 @@ import RESP
 ///     parting ──UNBLOCKED on the link──▶ the client continues with the new master
 ///        ├──an element arrived first──▶ the client gets it
 ///        └──no reply in time──▶ cut, like all other links
+///
+/// A server that has not failed may take the whole hold to answer, because a client without the proxy would outlast its stall too.
 /// Source: https://redis.io/docs/latest/commands/client-unblock/
 final class Unblocking: UpstreamLinkOwner {
-    /// How long links are kept for it.
+    /// How long links are kept at a server that has failed, or has answered.
     static let limitMilliseconds = 300
 
+    private unowned let pool: UpstreamPool
+    private let beganAt: Int
+    private var travelMilliseconds: Int = 0
+    private var hasServerFailed: Bool
     private var messenger: UpstreamLink?
     private var links: [UpstreamLink]
     private var deadline: LoopTimer?
@@ -23,10 +29,12 @@ final class Unblocking: UpstreamLinkOwner {
     private var awaitedCount: Int
     private let requests: [UInt8]
 
-    /// - Parameters:
-    ///   - makeMessenger: returns an idle link or a new one; nil if there is none.
-    ///   - links: those with a blocking command, and their ids at the server.
+    /// See ``Unblockings/begin(_:makeMessenger:)``.
     init?(_ pool: UpstreamPool, links: [(link: UpstreamLink, id: Int)], makeMessenger: (any UpstreamLinkOwner) -> UpstreamLink?) {
+        self.pool = pool
+        beganAt = pool.loop.nowMilliseconds
+        // A server that hangs may be the reason for the reload.
+        hasServerFailed = pool.outage.isReportedGone || pool.topology.masterState == .slow
         self.links = links.map(\.link)
         awaitedCount = links.count
         requests = links.flatMap { CommandWriter.encode("CLIENT", "UNBLOCK", String($0.id), "ERROR") }
@@ -37,14 +45,27 @@ final class Unblocking: UpstreamLinkOwner {
         messenger.lend(to: self)
         messenger.resumeForLastCommands()
         if messenger.isReady { messenger.send(requests) }
-        let travel = pool.pace.usualReplyMilliseconds * (messenger.isReady ? 1 : 3)
+        travelMilliseconds = pool.pace.usualReplyMilliseconds * (messenger.isReady ? 1 : 3)
         // The requests leave at the end of this turn, which may be a long one, as in a reload. The server's time counts from the next.
-        deadline = LoopTimer(pool.loop, milliseconds: 0) { [unowned self, loop = pool.loop] in
-            deadline = LoopTimer(loop, milliseconds: Self.limitMilliseconds + travel) { [unowned self] in end() }
-        }
+        deadline = LoopTimer(pool.loop, milliseconds: 0) { [unowned self] in startDeadline() }
     }
 
     var isOver: Bool { deadline == nil }
+
+    private var mayServerBeSlow: Bool { !hasServerFailed && pool.loop.nowMilliseconds - beganAt < pool.holdMilliseconds }
+
+    private func startDeadline() {
+        deadline = LoopTimer(pool.loop, milliseconds: Self.limitMilliseconds + travelMilliseconds) { [unowned self] in
+            if awaitedCount > 0, mayServerBeSlow {
+                startDeadline()
+            } else {
+                end()
+            }
+        }
+    }
+
+    /// Lets the present deadline be the last one.
+    func hurry() { hasServerFailed = true }
 
     /// Cuts the remaining links.
     func end() {
@@ -63,6 +84,10 @@ final class Unblocking: UpstreamLinkOwner {
             // The user may not run CLIENT UNBLOCK, so the outcomes are unknown.
             if case .error = reply { return end() }
             awaitedCount -= 1
+        }
+        // The replies on the links themselves may come a moment later.
+        if mayServerBeSlow {
+            startDeadline()
         }
     }
 

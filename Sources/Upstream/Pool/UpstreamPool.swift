@@ -116,8 +116,7 @@ public final class UpstreamPool {
     /// Nil unless the watch wants to know how far acknowledged writes go.
     var sampler: OffsetSampler?
     var caches = PoolCaches()
-    /// Ends blocking commands at the previous master.
-    private var unblocking: Unblocking?
+    private(set) lazy var unblockings = Unblockings(self)
 
     public init(_ context: LoopContext, index: Int, name: String, settings: UpstreamSettings, tls: TLSClientContext?, _ census: ServerCensus) {
         self.context = context
@@ -289,8 +288,9 @@ public final class UpstreamPool {
     public func fence(isEnd: Bool = false) {
         countHeldClients()
         caches.mastersChanged()
-        // A master that is left on purpose has been held first, and can still be reached.
-        let heldRoute = gate.hold == nil ? nil : lastRoute
+        let isForReload: Bool = (clusterPool ?? self).isBeingReplaced
+        // A master that is left on purpose can still be reached. It has been held first, unless it is the node of a cluster.
+        let isLeftOnPurpose: Bool = gate.hold != nil || isForReload && hasRoute
         gate.closed()
         outage.routeClosed(now: loop.nowMilliseconds)
         confirmation.fenced()
@@ -301,22 +301,28 @@ public final class UpstreamPool {
         // Links opened before this no longer count. Those opened within this millisecond do.
         access.forget(upTo: loop.nowMilliseconds - 1)
         pausedUntilMilliseconds = 0
-        unblocking?.end()
-        unblocking = isEnd ? nil : beginUnblocking(at: heldRoute)
-        if isEnd { promotions.drop() }
+        if isEnd {
+            unblockings.end()
+            promotions.drop()
+        } else {
+            beginUnblocking(at: isLeftOnPurpose ? lastRoute : nil)
+        }
+        if !isForReload { unblockings.hurry() }
         roundTrip = RoundTripTime()
         idle.removeAll()
         links.fence()
         waiters.masterWasLost()
     }
 
-    /// Keeps links with blocking commands for a moment; returns nil if there are none, or no link to end the commands.
+    /// Keeps links with blocking commands for a moment, if there is a link to end the commands.
     ///
     /// - Parameter route: where such a link may be opened if none is idle.
-    private func beginUnblocking(at route: MasterRoute?) -> Unblocking? {
-        let blocked = links.all.values.compactMap { link in link.serverID.flatMap { link.hasOnlyBlockingCommand ? (link, $0) : nil } }
-        guard settings.keepsClients, !blocked.isEmpty else { return nil }
-        return Unblocking(self, links: blocked) { owner in
+    private func beginUnblocking(at route: MasterRoute?) {
+        // The id of a link to an earlier master would name another client here.
+        let present: [UpstreamLink] = links.all.values.filter { $0.generation == generation && $0.hasOnlyBlockingCommand }
+        let blocked: [(link: UpstreamLink, id: Int)] = present.compactMap { link in link.serverID.map { (link, $0) } }
+        guard settings.keepsClients, !blocked.isEmpty else { return }
+        unblockings.begin(blocked) { owner in
             idle.takeMessenger() ?? route.flatMap { links.open(carrying: SessionState(), to: $0, for: owner) }
         }
     }
@@ -455,6 +461,7 @@ public final class UpstreamPool {
         shortScripts.travelMicroseconds = pace.usualReplyMicroseconds
         confirmation.sweep(now: now)
         recall.proceed()
+        unblockings.sweep()
         renewal.sweep(now: now)
         cluster?.sweepMirrors(now: now)
         sharedLinks.sweep(now: now)

@@ -1,0 +1,36 @@
+/// The ``Unblocking``s of one pool that are under way.
+final class Unblockings {
+    private unowned let pool: UpstreamPool
+    private var all: [Unblocking] = []
+
+    init(_ pool: UpstreamPool) { self.pool = pool }
+
+    /// Returns nil if there is no link over which the commands could be ended.
+    ///
+    /// - Parameters:
+    ///   - links: those with a blocking command, and their ids at the server.
+    ///   - makeMessenger: returns an idle link or a new one; nil if there is none.
+    @discardableResult func begin(
+        _ links: [(link: UpstreamLink, id: Int)], makeMessenger: (any UpstreamLinkOwner) -> UpstreamLink?
+    ) -> Unblocking? {
+        guard let unblocking = Unblocking(pool, links: links, makeMessenger: makeMessenger) else { return nil }
+        all.append(unblocking)
+        return unblocking
+    }
+
+    /// Notes that the server may have failed, so that no client waits for it much longer.
+    func hurry() {
+        for unblocking in all {
+            unblocking.hurry()
+        }
+    }
+
+    /// Cuts all their links.
+    func end() {
+        for unblocking in exchange(&all, with: []) {
+            unblocking.end()
+        }
+    }
+
+    func sweep() { all.removeAll(where: \.isOver) }
+}
