@@ -234,8 +234,10 @@ final class Storm {
     private func grantsRepair() -> Bool {
         let exceptions = world.judge.exceptions
         let areDivided = Set(world.sentinels.map(\.master)).count > 1
-        // The operator uses --force, which skips the vote. After a crash, the other sentinels may have a failover of their own.
-        let wasOvertaken = Set(faults).isSuperset(of: [.plannedFailover, .masterCrashes])
+        // The operator uses --force, which skips the vote. After a crash or in a partition, the other sentinels may have a failover of their own.
+        let haveOneEpoch = Set(world.sentinels.map(\.configEpoch)).count == 1
+        let hadRival = faults.contains(.masterCrashes) || faults.contains(.partition) && haveOneEpoch
+        let wasOvertaken = faults.contains(.plannedFailover) && hadRival
         let wasForced = wasOvertaken || !Set(faults).isDisjoint(with: [.forcedFailover, .twoForcedFailovers])
         let wasReset = !Set(faults).isDisjoint(with: [.sentinelForgets, .masterIsMonitoredAnew, .sentinelsNameTheProxy, .sentinelIsReplaced])
         let listed = world.sentinels.flatMap { [$0.master] + $0.replicas }
