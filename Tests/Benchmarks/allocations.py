@@ -41,9 +41,11 @@ class Counter:
         return self.read() - before, requests, time.monotonic() - began
 
 
-def fill_cache(ports):
-    """Reads each key once the cache answers."""
+def renew_cached_reply(ports):
+    """Returns when the cache answers with a new reply. At an age of 10 s its header grows by a digit, which the load takes for a fault."""
     with socket.create_connection(('127.0.0.1', ports['http']), 5) as client:
+        client.sendall(turns.http('PUT', '/SET/key', turns.VALUE).encode())
+        client.recv(4096)
         for _ in range(500):
             client.sendall(turns.HTTP_GET.encode())
             if b'X-Mastergate-Cache: hit' in client.recv(4096):
@@ -51,6 +53,11 @@ def fill_cache(ports):
             time.sleep(.01)
         else:
             raise SystemExit('the cache does not answer')
+
+
+def fill_cache(ports):
+    """Reads each key once the cache answers."""
+    renew_cached_reply(ports)
     with socket.create_connection(('127.0.0.1', ports['port']), 5) as client, client.makefile('rb') as replies:
         for number in range(turns.KEYS):
             client.sendall(turns.resp('GET key:%012d' % number).encode())
@@ -85,7 +92,13 @@ def main():
                 target = '%d:%d' % (port, turns.start(proxy, counter.environment + options.program + turns.USUAL.format(**ports) + flags, port))
                 if flags:
                     fill_cache(ports)
-                count, requests = per_second(counter, lambda rounds: sum(turn[1] for turn in turns.turns(load, measure, [target], rounds)))
+
+                def run(rounds: int) -> int:
+                    if flags:
+                        renew_cached_reply(ports)
+                    return sum(turn[1] for turn in turns.turns(load, measure, [target], rounds))
+
+                count, requests = per_second(counter, run)
             print('%-18s %8d allocations and %8d requests a second' % (name, count, requests), flush=True)
             if count > PER_SECOND_MAX:
                 faults.append(name)
