@@ -35,7 +35,6 @@ final class Worker {
     private var meter: LoadMeter?
     private var sweepTimer: LoopTicker?
     private var dormancy: Dormancy
-    private var trimmer = MemoryTrimmer()
     private lazy var arrivals = Arrivals { [unowned self] in serve($0.socket, $0.front, service: $0.service) }
     private var sweepCount = 0
     private var portServices: [LoopPlan.Service] = []
@@ -405,7 +404,7 @@ final class Worker {
         context.demand = .fading
         guard context.releaseUnusedLinks() else { return }
         dormancy.linksReleased()
-        trimmer.trim(context)
+        context.trimmer.trim()
         context.demand = .none
         loop.sleepLimitMilliseconds = .max
         control.loop(context.index, isDormantWith: snapshot())
@@ -417,7 +416,6 @@ final class Worker {
     private func sweep() {
         let now = loop.nowMilliseconds
         context.sweepMemory()
-        trimmer.sweep(context, now: now)
         context.notices.timePassed(now: now)
         context.newcomers.timePassed(now: now)
         context.traffic.timePassed(now: now)

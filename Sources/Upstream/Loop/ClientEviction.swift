@@ -34,11 +34,16 @@ final class ClientEviction {
         let bytesMin: Int = isUrgent ? 0 : (largestByLoop.values.max() ?? 0) / 2
         // Some memory is freed only at the end of the turn, and other loops free theirs meanwhile. So either figure can end the batch.
         var dueBytes: Int = memory.excessBytes(aboveParts: Self.endParts)
+        var hasEvicted: Bool = false
         for holder in holders().sorted(by: { $0.bytes > $1.bytes }) {
-            guard dueBytes > 0, memory.excessBytes(aboveParts: Self.endParts) > 0, holder.bytes >= bytesMin else { return }
+            guard dueBytes > 0, memory.excessBytes(aboveParts: Self.endParts) > 0, holder.bytes >= bytesMin else { break }
             dueBytes -= holder.bytes
             context.counters.memoryEvictions += 1
             context.clients[slot: holder.slot]?.evict()
+            hasEvicted = true
+        }
+        if hasEvicted {
+            context.trimmer.clientsWereEvicted()
         }
     }
 

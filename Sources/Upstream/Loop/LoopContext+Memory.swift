@@ -10,6 +10,7 @@ extension LoopContext {
         memory.check()
         eviction.sweep()
         applyMemoryBounds()
+        trimmer.sweep()
     }
 
     /// Does the same after a read. A burst can fill a container between two sweeps.

@@ -97,6 +97,7 @@ public final class LoopContext {
     /// When a router has last sent a large request although there was no memory for its copies.
     var turnOfLastCopy: Int = 0
     private(set) lazy var eviction: ClientEviction = ClientEviction(self)
+    package private(set) lazy var trimmer: MemoryTrimmer = MemoryTrimmer(self)
     /// Unsent bytes that a client may have before its next replies are delayed.
     public internal(set) var comfortableOutputBytes = 0
     /// The requests that are being dispatched behind routes or a cluster.
