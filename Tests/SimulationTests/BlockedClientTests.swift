@@ -8,6 +8,12 @@ import Testing
     private static let confirming = ["writes-confirm": "replicas"]
     private static let unconfirming = ["writes-confirm": "none"]
 
+    /// Routes whose pools keep no idle link, so that a reload must open one to end a blocking command.
+    private static func routes(to pool: String) -> [String: String] {
+        let pools = "{old: {servers: [redis0:6379]}, new: {servers: [10.9.9.9:6379]}}"
+        return ["config": "pools: \(pools)\nroutes: [{pool: \(pool)}]\nredis: {warm_links: 0}\n"]
+    }
+
     /// A proxy, and a client that waits for a job at the first server.
     private struct Worker {
         let world: World
@@ -18,6 +24,14 @@ import Testing
             world.flags.merge(flags) { $1 }
             proxy.operate { $0.reloads.demand() }
             world.timeline.run(for: 100)
+        }
+
+        /// Freezes the first server without a failover.
+        func stall(for milliseconds: Int) {
+            for sentinel in world.sentinels {
+                sentinel.downAfterMilliseconds = 60_000
+            }
+            world.servers[0].process.freeze(for: milliseconds)
         }
 
         /// Returns the milliseconds until the client has a reply or is disconnected.
@@ -31,7 +45,7 @@ import Testing
     /// - Parameter jobAfter: the milliseconds until a job comes, from each time that the pop arrives at a server.
     private func withWorker(_ flags: [String: String], jobAfter: Int, _ body: (Worker) -> Void) throws {
         try World.run { world throws in
-            if flags["upstream"] != nil { world.flags = [:] }
+            if flags["upstream"] != nil || flags["config"] != nil { world.flags = [:] }
             world.flags.merge(flags) { $1 }
             world.flags["failover-hold"] = "\(Self.holdMilliseconds)ms"
             let proxy = try world.startProxy()
@@ -49,10 +63,7 @@ import Testing
         arguments: [([:], [confirming]), (confirming, [unconfirming]), ([:], [confirming, unconfirming])], [500, 3000])
     func stall(flags: (first: [String: String], reloads: [[String: String]]), jobAfter: Int) throws {
         try withWorker(flags.first, jobAfter: jobAfter) { worker in
-            for sentinel in worker.world.sentinels {
-                sentinel.downAfterMilliseconds = 60_000
-            }
-            worker.world.servers[0].process.freeze(for: 1500)
+            worker.stall(for: 1500)
             for reload in flags.reloads {
                 worker.reload(reload)
             }
@@ -71,6 +82,34 @@ import Testing
             #expect(worker.client.isOpen)
             worker.reload(["upstream": "redis1"])
             #expect(waits.contains(worker.awaitEnd()))
+            #expect(!worker.client.isOpen)
+        }
+    }
+
+    @Test("a reload of routes moves the client after a stall of its former server") func stallBehindRoutes() throws {
+        try withWorker(Self.routes(to: "old"), jobAfter: 5000) { worker in
+            worker.stall(for: 3000)
+            worker.reload(Self.routes(to: "new"))
+            _ = worker.awaitEnd()
+            #expect(worker.client.received.dropFirst() == [.integer(1)], "\(worker.world.lastEvents)")
+            #expect(worker.world.stranger.data.lists["jobs"] == ["job"])
+            #expect(worker.world.servers[0].data.lists["jobs"] == nil)
+        }
+    }
+
+    @Test(
+        "a reload of routes waits for a dead server until the hold ends, and briefly for a full one",
+        arguments: [(false, 7500...8500), (true, 1500...2500)])
+    func noLinkBehindRoutes(isFull: Bool, waits: ClosedRange<Int>) throws {
+        try withWorker(Self.routes(to: "old"), jobAfter: 100_000) { worker in
+            if isFull {
+                worker.world.servers[0].isFull = true
+            } else {
+                worker.world.servers[0].process.freeze(for: 100_000)
+            }
+            worker.reload(Self.routes(to: "new"))
+            let waited = worker.awaitEnd()
+            #expect(waits.contains(waited))
             #expect(!worker.client.isOpen)
         }
     }

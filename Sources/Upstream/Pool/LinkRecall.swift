@@ -4,20 +4,25 @@ import Forwarding
 /// Takes requests back from the links of one pool when a reload has led them elsewhere: those that a pause has kept from being sent, and
 /// blocking commands. They return to their clients as in a failover. So do held requests if one of their clients has left.
 public final class LinkRecall {
-    /// How long a blocking command waits for a link over which it can be ended. Its own link is cut then.
-    private static let patienceMilliseconds = 2000
+    /// How long a blocking command waits if no link can be opened over which it could be ended. Its own link is cut then.
+    private static let retryMilliseconds = 2000
 
     private unowned let pool: UpstreamPool
-    private var links: [ObjectKey: (link: UpstreamLink, endsBlocking: Bool, since: Int)] = [:]
+    private var links: [ObjectKey: (link: UpstreamLink, endsBlocking: Bool, since: Int, stallEndsAt: Int)] = [:]
     private var isOpeningMessenger = false
+    /// Whether the last attempt to open that link has failed. Until then, the server may be in a stall.
+    private var hasMessengerFailed: Bool = false
 
     init(_ pool: UpstreamPool) { self.pool = pool }
 
     /// - Parameter endsBlocking: whether a blocking command on `link` belongs elsewhere now.
     public func add(_ link: UpstreamLink, endsBlocking: Bool) {
         guard endsBlocking || link.heldBackBytes > 0 && links[ObjectKey(link)] == nil else { return }
-        if links.isEmpty { pool.loop.atTurnEnd { [self] in proceed() } }
-        links[ObjectKey(link)] = (link, endsBlocking, pool.loop.nowMilliseconds)
+        if links.isEmpty {
+            hasMessengerFailed = false
+            pool.loop.atTurnEnd { [self] in proceed() }
+        }
+        links[ObjectKey(link)] = (link, endsBlocking, pool.loop.nowMilliseconds, pool.unblockings.stallEndsAt)
     }
 
     func proceed() {
@@ -28,7 +33,8 @@ public final class LinkRecall {
             let link = entry.link
             let isBlocked = entry.endsBlocking && link.hasOnlyBlockingCommand
             if !pool.hasRoute { links[key]?.since = pool.loop.nowMilliseconds }
-            let isPatient = pool.loop.nowMilliseconds - entry.since < Self.patienceMilliseconds
+            let mayServerBeSlow: Bool = !hasMessengerFailed && pool.loop.nowMilliseconds < entry.stallEndsAt
+            let isPatient = mayServerBeSlow || pool.loop.nowMilliseconds - entry.since < Self.retryMilliseconds
             if isBlocked, isPatient, !link.isUnblocking, let id = link.serverID {
                 blocked.append((link, id))
                 continue
@@ -45,10 +51,14 @@ public final class LinkRecall {
         guard !isOpeningMessenger else { return }
         let question = ServerQuestion(OwnCommand.encode("PING")) { [self] answered in
             isOpeningMessenger = false
+            hasMessengerFailed = answered == nil
             guard let link = answered?.link else { return }
             pool.idle.takeBack(link)
             proceed()
         }
         isOpeningMessenger = pool.links.open(carrying: SessionState(), for: question) != nil
+        if !isOpeningMessenger {
+            hasMessengerFailed = true
+        }
     }
 }

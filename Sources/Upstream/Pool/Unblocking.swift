@@ -12,16 +12,15 @@ import RESP
 ///        ├──an element arrived first──▶ the client gets it
 ///        └──no reply in time──▶ cut, like all other links
 ///
-/// A server that has not failed may take the whole hold to answer, because a client without the proxy would outlast its stall too.
+/// A server in a stall has time to answer; see ``Unblockings/stallEndsAt``.
 /// Source: https://redis.io/docs/latest/commands/client-unblock/
 final class Unblocking: UpstreamLinkOwner {
-    /// How long links are kept at a server that has failed, or has answered.
+    /// How long links are kept at a server that has answered, or is not waited for.
     static let limitMilliseconds = 300
 
     private unowned let pool: UpstreamPool
-    private let beganAt: Int
     private var travelMilliseconds: Int = 0
-    private var hasServerFailed: Bool
+    private var stallEndsAt: Int
     private var messenger: UpstreamLink?
     private var links: [UpstreamLink]
     private var deadline: LoopTimer?
@@ -32,9 +31,7 @@ final class Unblocking: UpstreamLinkOwner {
     /// See ``Unblockings/begin(_:makeMessenger:)``.
     init?(_ pool: UpstreamPool, links: [(link: UpstreamLink, id: Int)], makeMessenger: (any UpstreamLinkOwner) -> UpstreamLink?) {
         self.pool = pool
-        beganAt = pool.loop.nowMilliseconds
-        // A server that hangs may be the reason for the reload.
-        hasServerFailed = pool.outage.isReportedGone || pool.topology.masterState == .slow
+        stallEndsAt = pool.unblockings.stallEndsAt
         self.links = links.map(\.link)
         awaitedCount = links.count
         requests = links.flatMap { CommandWriter.encode("CLIENT", "UNBLOCK", String($0.id), "ERROR") }
@@ -52,7 +49,7 @@ final class Unblocking: UpstreamLinkOwner {
 
     var isOver: Bool { deadline == nil }
 
-    private var mayServerBeSlow: Bool { !hasServerFailed && pool.loop.nowMilliseconds - beganAt < pool.holdMilliseconds }
+    private var mayServerBeSlow: Bool { pool.loop.nowMilliseconds < stallEndsAt }
 
     private func startDeadline() {
         deadline = LoopTimer(pool.loop, milliseconds: Self.limitMilliseconds + travelMilliseconds) { [unowned self] in
@@ -65,7 +62,7 @@ final class Unblocking: UpstreamLinkOwner {
     }
 
     /// Lets the present deadline be the last one.
-    func hurry() { hasServerFailed = true }
+    func hurry() { stallEndsAt = pool.loop.nowMilliseconds }
 
     /// Cuts the remaining links.
     func end() {

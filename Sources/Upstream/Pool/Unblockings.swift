@@ -5,6 +5,13 @@ final class Unblockings {
 
     init(_ pool: UpstreamPool) { self.pool = pool }
 
+    /// Until when the server is waited for if its blocking commands are to end now, in monotonic milliseconds. The server has the whole hold,
+    /// because a client without the proxy would outlast a stall too. A server that is already silent has no time: it may be the reason for the reload.
+    var stallEndsAt: Int {
+        let isServerSilent: Bool = pool.outage.isReportedGone || pool.topology.masterState == .slow
+        return pool.loop.nowMilliseconds + (isServerSilent ? 0 : pool.holdMilliseconds)
+    }
+
     /// Returns nil if there is no link over which the commands could be ended.
     ///
     /// - Parameters:

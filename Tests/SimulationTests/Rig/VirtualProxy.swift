@@ -30,7 +30,7 @@ final class VirtualProxy: ModelListener {
     /// The connections from other machines, such as those of sentinels that take the proxy for a replica.
     private var remoteEnds: [WireEnd] = []
 
-    /// - Parameter flags: returns the command line's flags, without dashes. A reload asks again.
+    /// - Parameter flags: returns the command line's flags, without dashes. The value of `config` is the text of the file. A reload asks again.
     init(_ system: VirtualSystem, on host: ModelHost, workerCount: Int = workerCount, flags: @escaping () -> [String: String]) throws {
         self.system = system
         self.host = host
@@ -38,7 +38,11 @@ final class VirtualProxy: ModelListener {
         self.threads = threads
         process = threads[0].process
         let load = { (_: FollowedObjects) throws(SettingsErrors) -> LoadedSettings in
-            try Settings.load(SettingsInput(flags: flags().sorted { $0.key < $1.key }.map { (flag: $0.key, value: $0.value) }) { _ in [] })
+            var given = flags()
+            let fileText = given.removeValue(forKey: "config")
+            let sorted = given.sorted { $0.key < $1.key }.map { (flag: $0.key, value: $0.value) }
+            let file = fileText == nil ? nil : "mastergate.yaml"
+            return try Settings.load(SettingsInput(file: file, flags: sorted) { _ in Array((fileText ?? "").utf8) })
         }
         let loaded = try load(FollowedObjects())
         let log = Logger(label: "mastergate") { _ in TraceLogHandler() }
