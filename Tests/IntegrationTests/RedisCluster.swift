@@ -62,6 +62,11 @@ final class RedisCluster {
                 guard try client(number).command("CLUSTER", "INFO").text?.contains("cluster_state:ok") == true else { return false }
                 return try number < Self.masterCount || client(number).command("INFO", "replication").text?.contains("master_link_status:up") == true
             }
+            // A master ignores the failover of a node that it does not know as a replica yet.
+            try Patience.wait("node \(number) to know the replicas") {
+                let lines = try client(number).command("CLUSTER", "NODES").text?.split(separator: "\n") ?? []
+                return lines.count { $0.contains("slave") } == nodes.count - Self.masterCount
+            }
         }
     }
 
