@@ -106,7 +106,7 @@ public final class ClusterSession {
     public var holdsUpRequests: Bool { transactionRunner?.holdsUpRequests == true }
     /// Whether a request waits for one reply about a moving slot. The next ones are best kept back, because each reply would have to look
     /// at all that wait. They are taken again if the reply is a refusal, which can last.
-    public var awaitsMovingSlot: Bool { !movingSlots.isIdle && waiting.contains { !refusedSlots.contains($0.slot) && isGuarded($0.slot) } }
+    @inline(__always) public var awaitsMovingSlot: Bool { !movingSlots.isIdle && hasGuardedRequest() }
     /// Whether nothing ties the client to its links.
     public var isIdle: Bool { unansweredCount == 0 && !isWatching && lanes.allSatisfy { $0.awaited.isEmpty } }
     /// Whether a request could not be sent yet.
@@ -427,6 +427,8 @@ public final class ClusterSession {
     }
 
     @inline(always) func isGuarded(_ slot: Int) -> Bool { !movingSlots.isIdle && movingSlots.holds(slot, lanes) }
+
+    @inline(never) func hasGuardedRequest() -> Bool { waiting.contains { !refusedSlots.contains($0.slot) && isGuarded($0.slot) } }
 
     func isInFlight(_ slot: Int, elsewhereThan node: ClusterMap.Node) -> Bool { lanes.contains { $0.node != node && $0.awaits(slot: slot) } }
 
