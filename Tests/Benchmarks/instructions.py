@@ -35,8 +35,8 @@ HOST = "127.0.0.1"
 CLIENTS = 50
 RISE_MAX = 1.05
 PATIENCE_SECONDS = 120
-# Parts of the symbols of the functions with which paced work begins.
-PACED = ("LoopTimerC4fire", "10takeSample", "15noteLateReplies")
+# The symbols of the functions with which paced work begins. Their closures must not match, or the closures' work would be taken off twice.
+PACED = (r".*6TickerC14becameReadableyyF", r".*10takeSample.*OwnerVtF", r".*15noteLateReplies[^y]*yyF")
 
 
 class Load(NamedTuple):
@@ -85,7 +85,15 @@ class Profile:
 
 
 def is_paced(symbol: str) -> bool:
-    return any(part in symbol for part in PACED)
+    return any(re.fullmatch(pattern, symbol) for pattern in PACED)
+
+
+def check_paced(program: Path) -> None:
+    """Ends the tool if a function was renamed or inlined, because its work would then be judged as that of the requests."""
+    symbols = subprocess.check_output(["nm", "--format=just-symbols", program], text=True).splitlines()
+    for pattern in PACED:
+        if not any(re.fullmatch(pattern, symbol) for symbol in symbols):
+            raise SystemExit(f"No function of {program} matches {pattern}. Correct PACED in {Path(__file__).name}.")
 
 
 def start_server(stack: contextlib.ExitStack, folder: str, is_cluster: bool = False) -> str:
@@ -174,6 +182,7 @@ def main() -> int:
     options = parser.parse_args()
     if not options.program.is_file():
         parser.error(f"there is no program at {options.program}; `make build` builds it")
+    check_paced(options.program)
     record = json.loads(RECORD.read_text())
     counts = record.setdefault(platform.machine(), {})
     faults = []
