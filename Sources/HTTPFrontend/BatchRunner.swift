@@ -59,6 +59,7 @@ struct BatchRunner {
         case .needsDedicatedLink, .routed: answer = client.dispatcher.dedicatedLink(DedicatedUse(), at: pool, for: seen)
         default: break
         }
+        answer = commands.paced(answer, byteCount: requests.count)
         client.unfinished?.blocked = nil
         shown = shown.reading(run.requests.dropFirst().dropLast().allSatisfy { $0.kind == .read })
         shown.belong(to: batch.answer)

@@ -106,7 +106,8 @@ struct CommandRunner {
         _ command: borrowing GatewayCommand, _ kind: CommandKind, by answer: Dispatcher.Answer, _ seen: Dispatcher.Client,
         _ translation: ReplyTranslation? = nil
     ) -> Bool {
-        switch answer {
+        switch paced(answer, byteCount: command.arguments.count) {
+        case .awaitsLink: return waitForLink(command.presentation)
         case .ready(let link): send(command, kind, on: link)
         // Its replies tell when there is room again. Without any, nothing would.
         case .full(let link) where client.inFlight.isEmpty: send(command, kind, on: link)
@@ -277,6 +278,19 @@ struct CommandRunner {
     }
 
     // MARK: Without a link
+
+    /// Lets a request that has waited for a link wait on, while there is no memory for its copies. A shared link that has room bounds
+    /// them itself, and a very large request is not copied.
+    func paced(_ answer: Dispatcher.Answer, byteCount: Int) -> Dispatcher.Answer {
+        guard client.dispatcher.wait == .link, client.inFlight.isEmpty, byteCount <= LargeRequest.bytesMin else { return answer }
+        let link: SharedLink
+        switch answer {
+        case .full(let full): link = full
+        case .ready(let ready) where ready.isDedicated: link = ready
+        default: return answer
+        }
+        return pool.waiters.copies.mayCopy(byteCount: byteCount, to: link, for: client) ? answer : .awaitsLink
+    }
 
     /// Lets the command wait, or refuses it.
     func withoutLink(_ answer: Dispatcher.Answer, _ identity: Int, _ shown: borrowing ReplyPresentation) -> Bool {

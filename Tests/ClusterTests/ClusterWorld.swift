@@ -110,7 +110,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     func isServing(_ node: Int) -> Bool { cluster.isAlive[node] }
     let awaitsSlowReader = false
 
-    func mayCopy(byteCount: Int) -> Bool { true }
+    func mayCopy(byteCount: Int, to node: ClusterMap.Node) -> Bool { true }
 
     func canSend(to node: Int) -> Bool {
         if let place = links.firstIndex(where: { $0.node == node }) {

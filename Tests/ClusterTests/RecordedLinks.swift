@@ -41,7 +41,7 @@ final class RecordedLinks: ClusterLinks, AnswersAsBytes {
         mirroredCount += count
     }
 
-    func mayCopy(byteCount: Int) -> Bool { true }
+    func mayCopy(byteCount: Int, to node: ClusterMap.Node) -> Bool { true }
     func canSend(to node: Int) -> Bool { !closed.contains(node) }
     func recovery(ofPool pool: Int?) -> RecoveryPolicy { RecoveryPolicy(holdMilliseconds: 1000) }
     func isLoading(_ node: Int) -> Bool { false }

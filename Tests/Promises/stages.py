@@ -116,6 +116,8 @@ MOVING = Stage("moving")
 LAGGING = Stage("lagging")
 # Its cells count the blocked clients of the servers.
 RELOADED = Stage("reloaded")
+# Its cells freeze the master, and pause its writes.
+HALTED = Stage("halted")
 DURABLE = Stage("durable", options={"append_only": True})
 LOCKED = Stage("locked", options={"password": servers.PASSWORD})
 # Under other names, they are commands that only the server knows.
@@ -135,4 +137,4 @@ STALLED = Stage("conditions", conditions.stall)
 # The slowest come first, so that the workers finish together.
 STAGES = [RESCUE, FOLLOWERS, DISTURBED, EVERY_DAY, RELOADED, FAR, SLOW, VERY_SLOW, SLOW_TO_CONNECT, GAP, STALLED]
 STAGES += [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, THERE_AND_BACK, EMPTY_RESTART, MOVED_RESTART, STRICT_MASTER, DURABLE]
-STAGES += [STEADY_CRASH, LAGGING, JUDGED, MARKERS, CALM, LOST_LINKS, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]
+STAGES += [STEADY_CRASH, LAGGING, HALTED, JUDGED, MARKERS, CALM, LOST_LINKS, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]

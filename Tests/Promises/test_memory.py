@@ -2,11 +2,12 @@
 
 import hashlib
 import re
+import time
 
 from clients import CLOSED, HTTP, RESP, RESP2, is_error
-from matrix import expect, expect_equal, promise
-from processes import eventually
-from stages import CALM, CRASH, SMALL_VALUES, Moment
+from matrix import expect, expect_equal, needs_version, promise
+from processes import eventually, wait_until
+from stages import CALM, CRASH, HALTED, SMALL_VALUES, Moment
 from subscribers import WEBSOCKET, Subscriber
 from topologies import Cluster, Routed
 
@@ -193,9 +194,8 @@ def held_bytes(gate):
     return int(re.search(r"^mastergate_held_bytes (\d+)", gate.admin("GET", "/metrics"), re.MULTILINE)[1])
 
 
-@promise(CRASH, [RESP2, HTTP], without=["mirror"], request=["command", "transaction"])
-def test_requests_that_fit_in_an_outage_run_after_it(cell, request):
-    """Each is copied when it is sent, so they must not all be sent at once. The copies for a mirror outlast the replies, and need room."""
+def hold_requests_that_fit(cell, request):
+    """Returns a paused Mastergate, and the clients whose requests take most of its memory."""
     gate = cell.own_gate({"memory.max": "4mb", "failover.pause_hold": "20m"})
     clients = [cell.connect(gate) for _ in range(100)]
     for client in clients:
@@ -206,10 +206,63 @@ def test_requests_that_fit_in_an_outage_run_after_it(cell, request):
             client.send("SET", cell.key(), "x" * 30_000)
         else:
             client.send_transaction(["SET", cell.key(), "x" * 30_000])
-    yield Moment.REPLACED
-    gate.command("RESUME")
+    wait_until(lambda: held_bytes(gate) >= len(clients) * 30_000, "Mastergate holds the requests")
+    gate.catch_up()
+    return gate, clients
+
+
+def expect_all_to_succeed(clients, request):
     replies = [client.receive() if request == "command" else client.receive_transaction() for client in clients]
     expect_equal({str(reply) for reply in replies}, {"OK" if request == "command" else "['OK']"}, "the replies")
+
+
+@promise(CRASH, [RESP2, HTTP], without=["mirror"], request=["command", "transaction"])
+def test_requests_that_fit_in_an_outage_run_after_it(cell, request):
+    """Each is copied when it is sent, so they must not all be sent at once. The copies for a mirror outlast the replies, and need room."""
+    gate, clients = hold_requests_that_fit(cell, request)
+    yield Moment.REPLACED
+    gate.command("RESUME")
+    expect_all_to_succeed(clients, request)
+
+
+@promise(HALTED, [HTTP, RESP2], without=["mirror"], request=["command", "transaction"])
+def test_held_requests_wait_for_a_slow_master(cell, request):
+    """Only replies free the copies. A frozen master fills a shared link; one that pauses writes still takes new links for transactions."""
+    master = cell.home.master
+    if request == "transaction":
+        needs_version(6, 2, feature="CLIENT PAUSE WRITE")
+    gate, clients = hold_requests_that_fit(cell, request)
+    if request == "command":
+        master.process.freeze()
+    else:
+        master.direct.must("CLIENT", "PAUSE", 60_000, "WRITE")
+    try:
+        gate.command("RESUME")
+        # Time for the copies to pile up.
+        time.sleep(1.5)
+    finally:
+        master.process.thaw()
+        if request == "transaction":
+            master.direct.must("CLIENT", "UNPAUSE")
+    expect_all_to_succeed(clients, request)
+
+
+@promise(CALM, [HTTP, RESP2], without=["mirror"])
+def test_blocked_request_holds_up_no_other_when_memory_is_short(cell):
+    gate = cell.own_gate({"memory.max": "4mb", "failover.pause_hold": "20m"})
+    blocked, *idle = [cell.connect(gate) for _ in range(150)]
+    for client in [blocked, *idle]:
+        client.must("SET", cell.key(), "before")
+    gate.command("PAUSE")
+    blocked.send("BLPOP", cell.key("q" * 30_000), 0)
+    writers = []
+    # They leave no room for a copy, but nobody is evicted.
+    while held_bytes(gate) < 4 * MEGABYTE:
+        writers.append(idle.pop())
+        writers[-1].send_transaction(["SET", cell.key(), "x" * 30_000])
+        gate.catch_up()
+    gate.command("RESUME")
+    expect_all_to_succeed(writers, "transaction")
 
 
 @promise(CALM, [HTTP])

@@ -7,7 +7,7 @@ public protocol ClusterLinks: AnyObject {
     /// Returns whether requests can be sent to `node` now. If not, ``ClusterSession/linksChanged(now:)`` tells when they may be.
     func canSend(to node: ClusterMap.Node) -> Bool
     /// Returns whether there is memory for the copies that sending a request makes. If not, the session is pumped again soon.
-    func mayCopy(byteCount: Int) -> Bool
+    func mayCopy(byteCount: Int, to node: ClusterMap.Node) -> Bool
     /// Returns whether all subscribers hear what is published at `node` now. If not, the session is pumped when they do.
     func mayPublish(at node: ClusterMap.Node) -> Bool
     /// Returns the error with which `node` refuses links for this client; nil if it does not.

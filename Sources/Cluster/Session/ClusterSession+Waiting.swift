@@ -190,7 +190,7 @@ extension ClusterSession {
         }
         // The link may have been replaced just now.
         if transactions.answersForWatch(record) { return true }
-        guard links.mayCopy(byteCount: request.request.count + (record.transaction?.commands.count ?? 0)) else { return false }
+        guard links.mayCopy(byteCount: request.request.count + (record.transaction?.commands.count ?? 0), to: node) else { return false }
         put(request, into: lane(of: node))
         return true
     }

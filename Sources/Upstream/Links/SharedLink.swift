@@ -132,6 +132,8 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     private var timedOwner = RequestLedger.Owner(slot: 0, generation: 0)
     /// Whether clients of other pools have used it.
     var servesOtherPools = false
+    /// Whether ``RequestCopies`` awaits one of its replies.
+    var holdsUpCopies: Bool = false
     /// Writes that make remembered replies outdated.
     var writes = WritesOnTheWay()
 
@@ -434,6 +436,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         if let whole = session.joined(with: bytes) { return whole.withUnsafeBytes { self.link(link, received: $0) } }
         if loop.nowMilliseconds &- waitingSince >= Incident.slowMilliseconds { noteLateReplies() }
         (waitingSince, session.notableReplyBytes) = (loop.nowMilliseconds, context.traffic.notableReplyBytes)
+        if holdsUpCopies { pool.waiters.copies.reviewLater() }
         let isFull = session.ledger.keptBytes > pool.settings.failover.linkMemoryBytes
         defer { if isFull, session.ledger.keptBytes <= pool.settings.failover.linkMemoryBytes { pool.waiters.wake() } }
         let before = (answeredCount: session.ledger.answeredCount, partialBytes: session.partialBytes)

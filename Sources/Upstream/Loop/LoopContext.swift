@@ -94,8 +94,6 @@ public final class LoopContext {
     /// The keys that clients of any loop have written; nil unless reads at replicas must find them.
     var recentWrites: RecentWrites?
     public var memory: MemoryBounds
-    /// When a router has last sent a large request although there was no memory for its copies.
-    var turnOfLastCopy: Int = 0
     private(set) lazy var eviction: ClientEviction = ClientEviction(self)
     package private(set) lazy var trimmer: MemoryTrimmer = MemoryTrimmer(self)
     /// Unsent bytes that a client may have before its next replies are delayed.

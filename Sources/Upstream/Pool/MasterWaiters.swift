@@ -24,8 +24,13 @@ public final class MasterWaiters {
     private let subscribers = WaitingLine()
     private let others = WaitingLine()
     private var isWakingDue = false
+    /// Those who have a link, but no memory for sending a large request.
+    public let copies: RequestCopies
 
-    init(_ pool: UpstreamPool) { self.pool = pool }
+    init(_ pool: UpstreamPool) {
+        self.pool = pool
+        copies = RequestCopies(pool)
+    }
 
     var count: Int { subscribers.count + others.count }
     /// Without the proxy's own tasks, such as the cache's listener.
@@ -45,6 +50,7 @@ public final class MasterWaiters {
     public func remove(_ waiter: any MasterWaiter) {
         others.remove(waiter)
         subscribers.remove(waiter)
+        copies.remove(waiter)
     }
 
     /// Lets them try again.
@@ -76,6 +82,7 @@ public final class MasterWaiters {
     }
 
     func sweep(now: Int) {
+        copies.reviewLater()
         guard count > 0 else { return }
         for line in [subscribers, others] { line.visit { $0.giveUpWaiting(now: now) } }
         wake()

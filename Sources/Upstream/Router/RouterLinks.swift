@@ -270,10 +270,9 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         return false
     }
 
-    /// Without memory, one request goes in each turn: nothing but its reply may ever free any.
-    func mayCopy(byteCount: Int) -> Bool {
-        guard byteCount >= HeldMemory.countedBytesMin, !context.memory.mayHold(2 * byteCount) else { return true }
-        return exchange(&context.turnOfLastCopy, with: context.loop.turnStamp) != context.loop.turnStamp
+    func mayCopy(byteCount: Int, to node: ClusterMap.Node) -> Bool {
+        guard let link = index(of: node).map({ entries[$0].link }) else { return true }
+        return link.pool.waiters.copies.mayCopy(byteCount: byteCount, to: link, for: router)
     }
 
     /// Takes the node's least busy shared link, unless a reply there could overtake an awaited one.
