@@ -546,6 +546,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func giveUpWaiting(now: Int) {
         waiting.review()
+        guard !pool.waiters.copies.holdsUp(self) else { return }
         guard dispatcher.isOverdue(at: pool, now: now), !exchange(&flags[.isPumping], with: true) else { return }
         refuseRequests()
         flags[.isPumping] = false

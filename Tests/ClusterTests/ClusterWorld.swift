@@ -111,6 +111,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     let awaitsSlowReader = false
 
     func mayCopy(byteCount: Int, to node: ClusterMap.Node) -> Bool { true }
+    var awaitsCopies: Bool { false }
 
     func canSend(to node: Int) -> Bool {
         if let place = links.firstIndex(where: { $0.node == node }) {

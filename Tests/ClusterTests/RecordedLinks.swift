@@ -42,6 +42,7 @@ final class RecordedLinks: ClusterLinks, AnswersAsBytes {
     }
 
     func mayCopy(byteCount: Int, to node: ClusterMap.Node) -> Bool { true }
+    var awaitsCopies: Bool { false }
     func canSend(to node: Int) -> Bool { !closed.contains(node) }
     func recovery(ofPool pool: Int?) -> RecoveryPolicy { RecoveryPolicy(holdMilliseconds: 1000) }
     func isLoading(_ node: Int) -> Bool { false }

@@ -194,9 +194,9 @@ def held_bytes(gate):
     return int(re.search(r"^mastergate_held_bytes (\d+)", gate.admin("GET", "/metrics"), re.MULTILINE)[1])
 
 
-def hold_requests_that_fit(cell, request):
+def hold_requests_that_fit(cell, request, hold="20m"):
     """Returns a paused Mastergate, and the clients whose requests take most of its memory."""
-    gate = cell.own_gate({"memory.max": "4mb", "failover.pause_hold": "20m"})
+    gate = cell.own_gate({"memory.max": "4mb", "failover.hold": hold, "failover.pause_hold": "20m"})
     clients = [cell.connect(gate) for _ in range(100)]
     for client in clients:
         client.must("SET", cell.key(), "before")
@@ -231,15 +231,16 @@ def test_held_requests_wait_for_a_slow_master(cell, request):
     master = cell.home.master
     if request == "transaction":
         needs_version(6, 2, feature="CLIENT PAUSE WRITE")
-    gate, clients = hold_requests_that_fit(cell, request)
+    # The hold is for a missing link, which a frozen master cannot give. It does not limit the wait for a reply.
+    gate, clients = hold_requests_that_fit(cell, request, hold="2s" if request == "transaction" else "20m")
     if request == "command":
         master.process.freeze()
     else:
         master.direct.must("CLIENT", "PAUSE", 60_000, "WRITE")
     try:
         gate.command("RESUME")
-        # Time for the copies to pile up.
-        time.sleep(1.5)
+        # Time for the copies to pile up, and for the hold to pass.
+        time.sleep(2.5)
     finally:
         master.process.thaw()
         if request == "transaction":

@@ -8,6 +8,8 @@ public protocol ClusterLinks: AnyObject {
     func canSend(to node: ClusterMap.Node) -> Bool
     /// Returns whether there is memory for the copies that sending a request makes. If not, the session is pumped again soon.
     func mayCopy(byteCount: Int, to node: ClusterMap.Node) -> Bool
+    /// Whether a request waits for that memory, while its master is there.
+    var awaitsCopies: Bool { get }
     /// Returns whether all subscribers hear what is published at `node` now. If not, the session is pumped when they do.
     func mayPublish(at node: ClusterMap.Node) -> Bool
     /// Returns the error with which `node` refuses links for this client; nil if it does not.

@@ -52,7 +52,7 @@ extension ClusterSession {
         transactions.proceed()
         if pending.timedCount > 0 { checkTimes() }
         guard !waiting.isEmpty else { return flush() }
-        let awaitsSlowReader = links.awaitsSlowReader
+        let awaitsOthers = links.awaitsSlowReader || links.awaitsCopies
         let (all, bytes) = (waiting, waitingBytes)
         waiting = []
         waitingBytes = bytes
@@ -62,7 +62,7 @@ extension ClusterSession {
         var refused: Set<Int> = []
         for var request in all {
             if refused.contains(request.slot) { request.record.waitsBehindRefusal(now: now) }
-            if awaitsSlowReader || awaitsReplies(request) || excused.contains(request.slot) { request.since = now }
+            if awaitsOthers || awaitsReplies(request) || excused.contains(request.slot) { request.since = now }
             let isBlocked = request.isForAll ? !waiting.isEmpty : blocked.contains(request.slot) || blocked.contains(Int.max)
             guard isBlocked || !start(request) else {
                 waitingBytes -= request.request.count

@@ -9,7 +9,7 @@ final class ClientEviction {
     /// Eviction begins slightly above the limit, so that large work waits first.
     private static let beginningParts: Int = 4
     /// It frees a batch, because each time all clients are sorted.
-    private static let endParts: Int = 2
+    static let endParts: Int = 2
     /// From here on no other loop is waited for.
     private static let urgentParts: Int = 8
 

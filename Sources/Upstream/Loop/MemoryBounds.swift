@@ -67,6 +67,9 @@ public struct MemoryBounds {
     /// Returns whether `bytes` more may be held.
     public func mayHold(_ bytes: Int) -> Bool { !isProcessLarge && maxBytes.map { HeldMemory.bytes + bytes <= $0 } ?? true }
 
+    /// Returns whether `bytes` more may be held until Redis has answered. They may exceed the limit as far as an eviction would leave it.
+    func mayBorrow(_ bytes: Int) -> Bool { mayHold(bytes - (maxBytes ?? 0) / 64 * ClientEviction.endParts) }
+
     /// Returns whether a link's buffers that hold `bytes` may take more requests. They double when they grow, and are freed as Redis answers,
     /// so a request that waits for that costs nobody the connection.
     @inline(__always) func mayDouble(_ bytes: Int) -> Bool { bytes <= Self.smallBytes || mayHold(2 * bytes) }

@@ -20,7 +20,7 @@ public final class RequestCopies {
     public func mayCopy(byteCount: Int, to link: SharedLink, for waiter: any MasterWaiter) -> Bool {
         guard byteCount >= HeldMemory.countedBytesMin else { return true }
         let memory: MemoryBounds = pool.context.memory
-        if memory.mayHold(2 * byteCount), memory.mayDouble(link.session.ledger.keptBytes) {
+        if memory.mayBorrow(2 * byteCount), memory.mayDouble(link.session.ledger.keptBytes) {
             return true
         }
         guard awaitedLink == nil else {
@@ -32,6 +32,9 @@ public final class RequestCopies {
         reviewLater()
         return true
     }
+
+    /// Returns whether `waiter` is in line. It waits for a reply then, so the time for finding a master does not run.
+    public func holdsUp(_ waiter: any MasterWaiter) -> Bool { line.contains(waiter) }
 
     func remove(_ waiter: any MasterWaiter) { line.remove(waiter) }
 

@@ -354,6 +354,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func recovery(ofPool pool: Int?) -> RecoveryPolicy { router.group.recovery(ofPool: pool) }
     func isServing(_ node: ClusterMap.Node) -> Bool { server(node)?.isServing == true }
     var awaitsSlowReader: Bool { !router.awaitsAbsentMaster && busyLinks.contains { $0.isReady && !$0.isReading } }
+    var awaitsCopies: Bool { !router.awaitsAbsentMaster && entries.contains { $0.link.pool.waiters.copies.holdsUp(router) } }
     func isGivenUp(_ node: ClusterMap.Node) -> Bool { !pool.topology.isPaused && server(node)?.isGivenUp == true }
 
     func hasGivenUpShard(inPool index: Int) -> Bool {
