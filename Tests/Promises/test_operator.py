@@ -7,11 +7,12 @@ import select
 import socket
 import subprocess
 import threading
+import time
 
 from clients import HTTP, RESP, RESP2, RESPClient, verdict
 from matrix import expect, expect_equal, promise
 from processes import HOST, eventually, wait_until
-from stages import CALM, CONFIRMED, CRASH, Moment
+from stages import CALM, CONFIRMED, CRASH, HALTED, Moment
 from topologies import Cluster, OneServer, Routed
 
 BUSY = "for i = 1, 1.5e7 do end"
@@ -349,3 +350,24 @@ def test_reply_above_the_memory_limit_invites_no_retry(cell, version, path, mega
     ).stdout
     expect(answer.split()[1] in (["200", "502"] if path else ["502"]) and "the command was run" in answer, answer[:400])
     expect_equal(cell.connect(gate).call("GET", key), "1", "how often the script ran")
+
+
+@promise(HALTED, [HTTP, RESP2])
+def test_long_pause_does_not_use_up_the_hold(cell):
+    """The transactions need links of their own, which the master is slow to give."""
+    gate = cell.own_gate({"failover.hold": "2s", "failover.pause_hold": "20m"})
+    clients = [cell.connect(gate) for _ in range(10)]
+    for client in clients:
+        client.must("SET", cell.key(), 0)
+    gate.command("PAUSE")
+    for client in clients:
+        client.send_transaction(["INCR", cell.key()])
+    time.sleep(2.2)
+    cell.home.master.process.freeze()
+    try:
+        gate.command("RESUME")
+        time.sleep(0.3)
+    finally:
+        cell.home.master.process.thaw()
+    replies = [str(client.receive_transaction()) for client in clients]
+    expect_equal(sorted(replies), sorted(str([count]) for count in range(1, 11)), "the replies")

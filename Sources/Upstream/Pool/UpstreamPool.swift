@@ -85,13 +85,18 @@ public final class UpstreamPool {
     /// The master's state, as last reported by the control loop.
     package var topology: Topology {
         didSet {
-            if oldValue.isPaused { expectMasterAnew() }
+            if oldValue.isPaused {
+                lastPausedAt = loop.nowMilliseconds
+                expectMasterAnew()
+            }
             guard topology.masterState != oldValue.masterState else { return }
             let isGone = [.unreachable, .refusing, .loading].contains(topology.masterState)
             if isGone { countHeldClients() }
             outage.watchReported(isGone: isGone, now: loop.nowMilliseconds)
         }
     }
+    /// When the last pause has ended, in monotonic milliseconds.
+    private var lastPausedAt: Int = .min
     var outage: Outage
     public private(set) lazy var links = PoolLinks(self)
     public private(set) lazy var sharedLinks = SharedLinks(self)
@@ -152,12 +157,19 @@ public final class UpstreamPool {
     public var recovery: RecoveryPolicy {
         RecoveryPolicy(
             keepsClients: settings.keepsClients, isDirect: settings.isDirect, closesBlocked: settings.closesBlocked,
-            holdMilliseconds: clusterHoldMilliseconds ?? holdMilliseconds, slowServerMilliseconds: pace.slowServerMilliseconds,
+            holdMilliseconds: requestHoldMilliseconds, slowServerMilliseconds: pace.slowServerMilliseconds,
             isOutOfFiles: isOutOfFiles)
     }
 
     /// Whether clients wait for a link because the process has no file for it.
     public var isOutOfFiles: Bool { context.files.areShort && hasRoute && links.reachedBound == .openFiles }
+
+    /// How long one request may wait. A pause does not use up the hold, so the limit of a pause still applies for one hold after its end.
+    private var requestHoldMilliseconds: Int {
+        let hold: Int = clusterHoldMilliseconds ?? holdMilliseconds
+        let followsPause: Bool = max(lastPausedAt, clusterPool?.lastPausedAt ?? .min) > loop.nowMilliseconds - hold
+        return followsPause ? max(hold, context.settings.failover.pauseHoldMilliseconds) : hold
+    }
 
     private var clusterHoldMilliseconds: Int? { topology.isPaused ? nil : cluster?.clusterMap.holdMilliseconds }
 
