@@ -1,10 +1,12 @@
 """A client that waits or listens misses nothing unawares when its link is replaced."""
 
-from matrix import expect, promise
+from clients import RESP3, NoReply
+from matrix import expect, expect_equal, promise
 from processes import wait_until
 from stages import CALM, CRASH, Moment
 from subscribers import FRONTENDS, Subscriber
 from test_blocking import block
+from topologies import Layout
 
 
 @promise(CRASH, stream=["filled", "missing"])
@@ -35,6 +37,25 @@ def test_pattern_is_restored(cell):
     subscriber = Subscriber(cell, cell.gate(), "PSUBSCRIBE", cell.key("*"))
     yield Moment.REPLACED
     expect(subscriber.hears(cell.home.master.direct, cell.key()), f"no message after {subscriber.received[-200:]}")
+
+
+@promise(CRASH, [RESP3], where=lambda layout: layout is Layout, request=["reads", "list"])
+def test_subscriber_with_requests_in_flight_is_restored(cell, request):
+    """With replica reads, these requests do not use the subscriber's own link. They need one that is held back for subscribers."""
+    gate = cell.own_gate({"redis.read_policy": "prefer_replica", "cache.keys": None})
+    subscriber = cell.connect(gate)
+    subscriber.send("SUBSCRIBE", cell.key("news"))
+    subscriber.message()
+    subscriber.must("SET", cell.key(), "written")
+    commands = [["GET", cell.key("other")], ["GET", cell.key()]] if request == "reads" else [["CLIENT", "LIST"]]
+    yield Moment.FROZEN
+    subscriber.send_all(commands)
+    gate.catch_up()
+    yield Moment.REPLACED
+    expect_equal(cell.connect(gate).call("PUBLISH", cell.key("news"), "text"), 1, "the number of subscribers")
+    replies = [subscriber.receive() for _ in commands]
+    expect(not any(isinstance(reply, NoReply) for reply in replies), f"the replies: {replies}")
+    expect_equal(subscriber.message(), ["message", cell.key("news"), "text"], "the message")
 
 
 @promise(CALM, FRONTENDS)

@@ -9,14 +9,22 @@ struct StateRestorer {
     let client: RESPConnection
     var needsRouter: Bool { client.pool.binding(of: client.owner).fansOut }
 
+    /// Whether a subscriber's reads are at its router. They may wait for a link that is held back until this very client has subscribed.
+    private var hasReadsAtRouter: Bool {
+        let isSubscriber: Bool = client.session.restoration?.hasSubscriptions ?? false
+        return isSubscriber && client.session.inFlight > 0 && client.dispatcher.link == nil && client.router != nil
+    }
+
     /// Takes the next step. Returns whether the client's requests may go on.
     func restore() -> Bool {
-        guard client.session.inFlight == 0 else { return false }
-        guard !needsRouter else {
+        // Only a router can restore subscriptions while replies are awaited.
+        if hasReadsAtRouter || needsRouter && client.session.inFlight == 0 {
             client.own?.drop()
             restoreAtRouter(from: nil)
+            client.slowPath?.subscriberTicket = nil
             return true
         }
+        guard client.session.inFlight == 0 else { return false }
         guard client.session.isPinned || OwnLinkChoice(client: client).pin(), let own = client.own, !own.isHeld else {
             client.waitForOwnLink()
             return false
