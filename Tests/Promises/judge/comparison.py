@@ -78,6 +78,9 @@ class Comparison:
         for entry in batch:
             self.sent.append(entry.step)
             yield from self.compare_replies(entry, self.sender(batch).take_replies(len(entry.replies)))
+        # RareDifferences.md: a PUBLISH right behind a RESET can still count the ended subscription.
+        if any(entry.step == "RESET" for entry in batch):
+            self.court.let_masters_see_closes()
         yield from self.missing_messages(batch)
 
     def compare_replies(self, entry, replies):

@@ -45,6 +45,11 @@ class Court:
             # WAIT needs a replicated command of its own connection.
             self.layout.home.master.direct.pipeline(["PUBLISH", "replicated", ""], ["WAIT", 1, 10_000])
 
+    def let_masters_see_closes(self):
+        """Redis forgets a closed connection only at the end of a turn of its loop, so a PUBLISH in that turn still counts a subscriber."""
+        for shard in self.shards:
+            shard.master.direct.must("PING")
+
     def stored(self):
         entries = {(shard.prefix, *entry) for shard in self.layout.shards for entry in contents(shard.master)}
         return {entry for entry in entries if not entry[2].startswith(self.own_keys)}
