@@ -13,6 +13,7 @@ import subprocess
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime
 from pathlib import Path
 
 import pods
@@ -275,6 +276,29 @@ def outside_replica(site: Site) -> None:
     assert "the sentinels do not reach" not in Path(master.log).read_text()
 
 
+def stop_after_a_question(site: Site) -> None:
+    """The sentinel asks a replica for its role just before the handover, and would announce the successor while writes still wait."""
+
+    def replica_fields(name: str) -> dict[str, str]:
+        answers = sentinel.ask("SENTINEL", "REPLICAS", "mymaster")
+        return next(fields for answer in answers if (fields := dict(zip(answer[::2], answer[1::2], strict=True)))["ip"] == name)
+
+    master, replica, sentinel = site.install(), site.servers[1], site.sentinels[0]
+    site.cluster.mastergate.start()
+    site.cluster.await_settled("the start of Mastergate")
+    pods.wait("the sentinel to see the replica's link", lambda: replica_fields(replica.full_name)["master-link-status"] == "ok")
+    pods.wait("a question", lambda: int(replica_fields(replica.full_name)["info-refresh"]) < 7000)
+    # The sentinel asks every 10 s, and the stop script begins its work after 2 s.
+    question_at = time.time() + 10 - int(replica_fields(replica.full_name)["info-refresh"]) / 1000
+    writer = pods.Writer(site.cluster.mastergate.address)
+    time.sleep(max(0, question_at - 1.6 - time.time()))
+    master.stop()
+    writer.finish()
+    assert writer.unknown == writer.refused == 0
+    failover_at = datetime.strptime(await_log(sentinel, r":X (.*) # \+try-failover")[1], "%d %b %Y %H:%M:%S.%f").timestamp()
+    assert failover_at - question_at > 0.95, "the failover has begun within a second of the question"
+
+
 def small_volume(site: Site) -> None:
     for server, megabytes in zip(site.servers, (200, 300, 300), strict=True):
         pods.run("mount", "-t", "tmpfs", "-o", f"size={megabytes}m,uid={pods.USER}", "volume", server.volume)
@@ -364,6 +388,7 @@ TRIALS = [
     only_replicas_are_left,
     quick_update,
     outside_replica,
+    stop_after_a_question,
     small_volume,
     busybox,
     cluster_node_with_new_volume,

@@ -60,18 +60,32 @@ release_writes() { ask_self CLIENT UNPAUSE >/dev/null || true; }
 
 is_failing_over() { ask_sentinel "$1" SENTINEL MASTER "$MASTER_NAME" | grep -A 1 '^flags$' | grep -q failover_in_progress; }
 
-# Prints a replica of this server that the first answering sentinel does not reach, as while the DNS tells a new pod's former address.
+# Prints what the first answering sentinel knows of the replicas.
+listed_replicas() {
+    for sentinel in $SENTINELS; do
+        if ask_sentinel "$sentinel" SENTINEL REPLICAS "$MASTER_NAME"; then return; fi
+    done
+}
+
+# Prints a replica of this server that the sentinel does not reach, as while the DNS tells a new pod's former address.
 # Other replicas than these pods, such as a copy at another site, may be out of reach for good.
 unreached_replica() {
     linked=$(ask_self INFO replication | sed -n 's/^slave[0-9]*:ip=\([^,]*\),.*/\1/p' | tr '\n' ' ')
-    for sentinel in $SENTINELS; do
-        listed=$(ask_sentinel "$sentinel" SENTINEL REPLICAS "$MASTER_NAME") || continue
-        printf '%s\n' "$listed" | awk -v linked=" $linked" -v servers=" $SERVERS" '
-            field == "ip" { name = $0 }
-            field == "flags" && /s_down|disconnected/ && index(linked, " " name " ") && index(servers, " " name " ") { print name; exit }
-            { field = $0 }'
-        return
-    done
+    listed_replicas | awk -v linked=" $linked" -v servers=" $SERVERS" '
+        field == "ip" { name = $0 }
+        field == "flags" && /s_down|disconnected/ && index(linked, " " name " ") && index(servers, " " name " ") { print name; exit }
+        { field = $0 }'
+}
+
+# In a failover, the sentinel asks each replica for its role a second after its last question. If that question was recent, the sentinel would
+# announce the successor before this server has refused the waiting writes, and their outcome would be unknown to Mastergate.
+# A replica without a link is asked every second anyway.
+was_replica_just_asked() {
+    listed_replicas | awk '
+        field == "info-refresh" { age = $0 }
+        field == "master-link-status" && $0 == "ok" && age < 1000 { found = 1 }
+        { field = $0 }
+        END { exit !found }'
 }
 
 # Both long before Kubernetes loses its patience (terminationGracePeriodSeconds).
@@ -108,6 +122,11 @@ while [ "$(date +%s)" -lt "$end" ]; do
     answering=$(answers name_if_answering)
     # A former master that the sentinels have not made a replica yet could be taken for the successor.
     if [ -n "$(other_master)" ]; then
+        release_writes
+        sleep 1
+        continue
+    fi
+    if [ "$(date +%s)" -lt "$waiting_end" ] && was_replica_just_asked; then
         release_writes
         sleep 1
         continue
