@@ -6,12 +6,15 @@ from pathlib import Path
 import pytest
 import test_job_queues as jobs
 from backends import SentinelGroup, start_server
+from blocking_redis import Redis
 from test_job_queues import installed  # noqa: F401
 from waiting import wait, wait_for
 
 HOLD_SECONDS = 4
 # Workers that exit do so at their first error.
 SETTLING_SECONDS = 6
+# The job outlasts the second before an outage, and ends before another master is there.
+RQ_JOB_SECONDS = 2
 
 
 def restart(server, ending, seconds):
@@ -20,6 +23,20 @@ def restart(server, ending, seconds):
     time.sleep(seconds)
     server.start()
     wait_for(server.port)
+
+
+def has_taken_all_jobs(rq_queue):
+    client = Redis(rq_queue.port)
+    client.command("SELECT", rq_queue.database)
+    return client.command("LLEN", "rq:queue:default") == 0
+
+
+def keep_busy(queues):
+    """RQ exits if a crash meets its commands between two jobs, without Mastergate too. So its twins must both be within a job."""
+    rq_queues = [queue for queue in queues if queue.name == "rq"]
+    jobs.enqueue([queue for queue in queues if queue not in rq_queues], 100, 0.1)
+    jobs.enqueue(rq_queues, 1, RQ_JOB_SECONDS)
+    wait("RQ's workers to take their jobs", lambda: all(map(has_taken_all_jobs, rq_queues)))
 
 
 @pytest.fixture
@@ -34,7 +51,7 @@ def expect_to_survive(start_mastergate, installed, tmp_path):  # noqa: F811
         direct = [jobs.Queue(name, tmp_path / "direct", direct_port, 8 + place) for place, name in enumerate(installed)]
         jobs.expect_to_work(proxied + direct)
         if is_busy:
-            jobs.enqueue(proxied + direct, 100, 0.1)
+            keep_busy(proxied + direct)
         time.sleep(1)
         outage()
         time.sleep(SETTLING_SECONDS)
