@@ -140,15 +140,18 @@ def test_malformed_login_gives_no_rights(cell):
 
 @promise(CALM, [RESP2])
 def test_client_that_leaves_after_a_large_reply_costs_no_link(cell):
-    gate = cell.relayed_gate()
-    cell.connect(gate).must("SET", cell.key(), "x" * 600 * KILOBYTE)
-    before = cell.relays.opened_for_clients
+    _, proxied = cell.sides()
+    key = proxied.key("large")
+    proxied.open().must("SET", key, "x" * 600 * KILOBYTE)
+    # The spare links of a new Mastergate are opened in the background, and are no cost of the clients below.
+    proxied.settle()
+    before = proxied.network.opened_for_clients
     for _ in range(30):
-        client = cell.connect(gate)
-        client.must("GET", cell.key())
-        client.must("EXISTS", cell.key())
+        client = proxied.open()
+        client.must("GET", key)
+        client.must("EXISTS", key)
         client.close()
-    opened = cell.relays.opened_for_clients - before
+    opened = proxied.network.opened_for_clients - before
     expect(opened <= 15, f"{opened} links for 30 clients")
 
 
