@@ -65,6 +65,17 @@ extension ClientSession {
             lost(inFlight: ["CLIENT LIST", "SET k v", "GET k"]).returned == [.rerun(request("CLIENT LIST")), .unknown, .rerun(request("GET k"))])
     }
 
+    @Test(
+        "a script behind a read counts as a write to the keys that it declares",
+        arguments: [
+            ("EVAL x 1 limit", true), ("FCALL f 1 limit page", true), ("EVALSHA x 2 limit page", false), ("EVAL x 0", false),
+            ("EVAL x 2 limit limit:mastergate-absent", false),
+        ])
+    func readBeforeScript(script: String, runsAgain: Bool) {
+        let read = "EVAL_RO x 1 page"
+        #expect(lost(inFlight: [read, script]).returned == [runsAgain ? .rerun(request(read)) : .unknown, .unknown])
+    }
+
     @Test("a read that has already cost a link is not repeated again, unless it waited for long since then")
     func reruns() {
         func lostAgain(_ line: String, after age: Int) -> [ReturnedRequest]? {

@@ -175,8 +175,7 @@ def test_retried_read_does_not_see_the_write_behind_it(cell, link, write):
     first, second, pong = [client.receive() for _ in commands][:3]
     expect(first == "valid" or verdict(first) == "UNKNOWN", f"the read of the deleted key: {first}")
     expect_equal(pong, "PONG", "PING")
-    # A script can write any key.
-    expect(second == "text" or (write == "script" and verdict(second) == "UNKNOWN"), f"the read of another key: {second}")
+    expect_equal(second, "text", "the read of another key")
 
 
 @promise(CALM, [RESP2], without=["replica_reads"], read=["EXISTS", "KEYS", "DBSIZE"])

@@ -1,3 +1,4 @@
+import Forwarding
 import RESP
 import Routing
 
@@ -40,7 +41,7 @@ struct ScriptCall {
     private func beginning(_ name: [UInt8], _ script: [UInt8], keys: [[UInt8]]) -> [[UInt8]] {
         // A user who may use the first key is likely to be allowed a longer name too.
         let first = keys.first ?? server.hashTag + server.sampleKey
-        let declared = (keys.isEmpty ? [first] : keys) + [first + StandaloneServer.absentSuffix]
+        let declared = (keys.isEmpty ? [first] : keys) + [first + AbsentKey.suffix]
         return [name, script, Self.digits(declared.count)] + declared
     }
 

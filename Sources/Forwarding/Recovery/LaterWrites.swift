@@ -32,14 +32,24 @@ struct LaterWrites {
             return
         }
         guard reach.mayWrite else { return }
-        let isComplete: Bool = reach.forEachKey(in: request, scriptsDeclareKeys: false) { keys.insert([UInt8]($0)) }
-        includesAllKeys = !isComplete
+        guard let written = Self.keys(of: request, reach) else {
+            includesAllKeys = true
+            return
+        }
+        keys.formUnion(written)
     }
 
     private func mayHaveChanged(_ read: Span<UInt8>) -> Bool {
         guard includesAllKeys || !keys.isEmpty, let reach = KeyReach(read, table), reach.readsData else { return false }
-        var hasWrittenKey: Bool = false
-        let isComplete: Bool = reach.forEachKey(in: read, scriptsDeclareKeys: false) { hasWrittenKey = hasWrittenKey || keys.contains([UInt8]($0)) }
-        return includesAllKeys || hasWrittenKey || !isComplete
+        guard !includesAllKeys, let readKeys = Self.keys(of: read, reach) else { return true }
+        return !keys.isDisjoint(with: readKeys)
+    }
+
+    /// Returns nil if the request may use any key. A script uses the keys that it declares, as Redis itself assumes.
+    private static func keys(of request: Span<UInt8>, _ reach: KeyReach) -> [[UInt8]]? {
+        var found: [[UInt8]] = []
+        let isComplete: Bool = reach.forEachKey(in: request, scriptsDeclareKeys: true) { found.append([UInt8]($0)) }
+        let isStandaloneScript: Bool = reach.isScript && found.contains { AbsentKey.matches($0.span) }
+        return isComplete && !isStandaloneScript ? found : nil
     }
 }

@@ -32,9 +32,4 @@ public final class StandaloneServer: Sendable {
         let tag = hashTag
         return ShardMap.slot(map.cluster(ofPool: pool) == nil ? 0 : HashSlot.of(tag.span), inPool: pool)
     }
-
-    /// Ends the key that every call of a script declares, and that does not exist.
-    public static let absentSuffix = Array(":mastergate-absent".utf8)
-
-    static func isAbsentKey(_ key: Span<UInt8>) -> Bool { key.withUnsafeBufferPointer { $0.suffix(absentSuffix.count).elementsEqual(absentSuffix) } }
 }

@@ -128,7 +128,7 @@ extension KeyReach {
         var hasAbsentKey: Bool = false
         let isComplete: Bool = forEachKey(in: bytes, scriptsDeclareKeys: scriptsDeclareKeys) { key in
             // Such a key only ties the call to a slot. The call may stand for FLUSHDB.
-            if isScript, StandaloneServer.isAbsentKey(key) {
+            if isScript, AbsentKey.matches(key) {
                 hasAbsentKey = true
             } else {
                 body(RecentWrites.Subject(key: key))
