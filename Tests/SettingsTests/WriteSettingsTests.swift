@@ -12,4 +12,12 @@ import Testing
         #expect(warnings.count == 1 && warnings[0].hasSuffix("\(key) has no effect without writes.confirm: replicas"))
         #expect(try SettingsFixture(flags: flags + [("writes-confirm", "replicas")]).load().warnings.isEmpty)
     }
+
+    @Test(
+        "a leader replaces an empty master, unless the setting says otherwise",
+        arguments: [("mastergate", nil, true), ("mastergate", "serve", false), ("redis", nil, false)] as [(String, String?, Bool)])
+    func emptyMaster(leader: String, choice: String?, isReplaced: Bool) throws {
+        let flags = [("sentinel", "h:1"), ("failover-leader", leader)] + (choice.map { [("failover-empty-master", $0)] } ?? [])
+        #expect(try SettingsFixture(flags: flags).load().settings.redis.replacesEmptyMaster == isReplaced)
+    }
 }

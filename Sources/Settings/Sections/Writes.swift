@@ -11,9 +11,6 @@ extension Settings {
         /// Whether the replication offset is sampled, so that a failover can say what it has lost.
         package var reportsLosses: Bool
 
-        /// Whether a master is replaced that lacks writes which another server has.
-        package var replacesEmptyMaster: Bool { choosesReplacement ?? areConfirmed }
-
         init(_ values: ResolvedSettings) {
             (areConfirmed, refusesWithoutReplica) = (values[.writesConfirm].text == "replicas", values[.writesWithoutReplica].text == "refuse")
             holdsReads = values[.writesHoldReads].boolean
@@ -53,6 +50,12 @@ extension Settings {
     }
 }
 
+extension Settings.Redis {
+    /// Whether a master is replaced that lacks writes which another server has. A leader leaves some crashes to the sentinels, and a
+    /// supervisor can restart the master before they act.
+    package var replacesEmptyMaster: Bool { writes.choosesReplacement ?? (writes.areConfirmed || leadsFailovers) }
+}
+
 extension SettingKey {
     package static let writesConfirm = SettingKey(
         "writes.confirm", .choice(["none", "replicas"]), default: "none", isReloadable: true,
@@ -68,7 +71,7 @@ extension SettingKey {
         "Whether writes that a failover has lost are reported; false saves the master a ROLE behind writes and up to 10 INFO a second")
     package static let failoverEmptyMaster = SettingKey(
         "failover.empty_master", .choice(["serve", "replace"]), default: "serve", isReloadable: true,
-        "Whether a master that is back without its data is served or replaced by a replica; unless set, confirmed writes replace it")
+        "Whether a master that is back without its data is served or replaced by a replica; unless set, confirmed writes and a leader replace it")
 
     static let writeKeys = [failoverEmptyMaster, writesConfirm, writesWithoutReplica, writesHoldReads, writesReportLosses]
 }

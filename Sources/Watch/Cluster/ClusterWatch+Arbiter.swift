@@ -24,7 +24,7 @@ extension ClusterWatch: FailoverArbiter {
 
     func isStranger(_ replica: Endpoint) -> Bool { nodes[replica].map { $0.id == nil && $0.displacedID != nil } ?? false }
     func askArbiters() { askOwners() }
-    var concerns: [WriteConcern] { WriteConcern.riskOfEmptyRestart(with: context.settings.redis.writes).map { [$0] } ?? [] }
+    var concerns: [WriteConcern] { WriteConcern.riskOfEmptyRestart(with: context.settings.redis).map { [$0] } ?? [] }
 
     func writesWereLost(_ loss: WriteLoss, at links: WatchContext) {
         context.losses.add(loss)

@@ -46,7 +46,8 @@ package final class WatchContext: ServerContext {
             // A link confirms writes for all its life, or never. The loops get the settings at the end of this turn.
             let (writes, former) = (settings.redis.writes, oldValue.redis.writes)
             if former.areConfirmed, !writes.areConfirmed { replication.confirmationEnds() }
-            if writes.reportsLosses != former.reportsLosses || writes.replacesEmptyMaster != former.replacesEmptyMaster { replication.connect() }
+            let hasOtherReplacement: Bool = settings.redis.replacesEmptyMaster != oldValue.redis.replacesEmptyMaster
+            if writes.reportsLosses != former.reportsLosses || hasOtherReplacement { replication.connect() }
             if writes.areConfirmed != former.areConfirmed || writes.holdsReads != former.holdsReads { loop.atTurnEnd { [routes] in routes.reopen() } }
         }
     }

@@ -20,7 +20,7 @@ extension MasterWatch: FailoverArbiter {
         return [
             priorities.count > 1 ? WriteConcern.unequalPriorities : nil,
             priorities.isEmpty && replicas.all.contains(where: \.isIdentified) ? WriteConcern.noPriority : nil,
-            WriteConcern.riskOfEmptyRestart(with: context.settings.redis.writes),
+            WriteConcern.riskOfEmptyRestart(with: context.settings.redis),
             topology.sentinels.count == 1 ? WriteConcern.singleSentinel : nil,
         ].compactMap(\.self)
     }

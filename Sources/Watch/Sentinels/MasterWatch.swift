@@ -289,7 +289,7 @@ final class MasterWatch: PoolWatch, MasterFinder {
         default:
             policy.masterWithheldRole()
             // A master that has restarted at a new address must be examined the moment that its load ends.
-            if report.condition == .loading, context.settings.redis.writes.replacesEmptyMaster { followAddress(address) }
+            if report.condition == .loading, context.settings.redis.replacesEmptyMaster { followAddress(address) }
         }
     }
 

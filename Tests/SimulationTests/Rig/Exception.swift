@@ -28,7 +28,7 @@ enum Exception: CaseIterable {
         case .masterTakenBack: ("ConfirmingWrites", "A write in flight is judged by the data of the next master.")
         case .severalFaults: ("ConfirmedWrites", "An acknowledged write survives any single crash, freeze, partition or failover.")
         case .uncheckedMaster:
-            ("WritesReference", "With `failover.empty_master: replace`, which confirmed writes imply, each instance checks a new or restarted master")
+            ("WritesReference", "With `failover.empty_master: replace`, which confirmed writes and the quick failover imply, each instance checks")
         case .halfClose: ("RareDifferences", "A client may close its sending side and still read its replies.")
         case .stalledThread:
             ("RareDifferences", "For a client that waits while its thread stalls, the hold counts on, even if other threads serve again.")

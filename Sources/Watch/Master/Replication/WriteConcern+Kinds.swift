@@ -34,7 +34,7 @@ extension WriteConcern {
     static let refusedInformation = WriteConcern(
         "Redis refuses INFO to Mastergate's user, so losses are not seen and writes in flight end as -UNKNOWN", fix: .grantRights, isFault: true)
 
-    static func riskOfEmptyRestart(with writes: Settings.Writes) -> WriteConcern? { writes.replacesEmptyMaster ? nil : .emptyMasterIsServed }
+    static func riskOfEmptyRestart(with redis: Settings.Redis) -> WriteConcern? { redis.replacesEmptyMaster ? nil : .emptyMasterIsServed }
 
     static func refused(_ command: String, error: String) -> WriteConcern {
         WriteConcern(

@@ -51,7 +51,7 @@ final class MasterAdmission {
     private var now: Int { context.loop.nowMilliseconds }
     private var confirms: Bool { context.settings.redis.writes.areConfirmed }
 
-    var isOn: Bool { replacer != nil && context.settings.redis.writes.replacesEmptyMaster }
+    var isOn: Bool { replacer != nil && context.settings.redis.replacesEmptyMaster }
 
     /// Whether the master of this term has shown its data, or need not.
     var isMasterAdmitted: Bool { !isOn || admittedTerm == context.routes.term && attempt == nil }
