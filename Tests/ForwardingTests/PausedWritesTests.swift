@@ -64,6 +64,21 @@ import Testing
         #expect(session.next(beginning) == .forward(end: beginning.count))
     }
 
+    @Test("a client that stays on its link for large replies sends whole pipelines once it has caught up")
+    func limitEndsDespiteLargeReplies() {
+        var session = sessionWithLittleMemory()
+        session.serverIsPaused = true
+        session.pinned()
+        for (isPaused, expectedCount) in [(true, 12), (false, 40)] {
+            session.serverIsPaused = isPaused
+            session.window.sawLargeReply()
+            #expect(sendPipeline(&session) == expectedCount)
+            for _ in 0..<expectedCount {
+                session.answered(ok)
+            }
+        }
+    }
+
     @Test("a client that keeps its link sends whole pipelines before the pause, and again once it has caught up")
     func limitEndsWithBacklog() {
         var session = sessionWithLittleMemory()

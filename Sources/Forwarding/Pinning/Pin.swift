@@ -48,10 +48,10 @@ public struct Pin {
 
     /// Notes whether writes are paused. After a pause, the client stays behind it until the paused requests have their replies.
     ///
-    /// A client without state has this link only because of the pause. It stays behind the pause until it returns to a shared link.
-    func notePause(_ isPaused: Bool) {
+    /// - Parameter isOnlyForPause: whether the client returns to a shared link after its next reply. It stays behind the pause until then.
+    func notePause(_ isPaused: Bool, isOnlyForPause: @autoclosure () -> Bool) {
         guard isPaused || record.link.isBehindPause else { return }
-        let hasCaughtUp = !isPaused && awaitedCount == 0 && !leavesNothing
+        let hasCaughtUp = !isPaused && awaitedCount == 0 && !isOnlyForPause()
         // Where replies are not counted, none would ever make room.
         record.link.isBehindPause = !hasCaughtUp && !isEndless
     }

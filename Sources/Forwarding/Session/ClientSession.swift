@@ -67,7 +67,7 @@ public struct ClientSession: ~Copyable {
             return IncompleteRequests(record: record, binding: binding, start: start).goOn(bytes.extracting(start..<bytes.count), &self)
         }
         if record.isPinned {
-            Pin(record: record).notePause(serverIsPaused)
+            Pin(record: record).notePause(serverIsPaused, isOnlyForPause: isPinOver)
             let pinned = PinnedRequests(record, of: self, binding)
             guard inFlight == 0 else { return pinned.nextScan(bytes, from: start, inFlight: inFlight) }
             if record.transaction.lost == .none, let step = pinned.nextRun(bytes, from: start, &self) {
@@ -220,7 +220,7 @@ public struct ClientSession: ~Copyable {
         assert(inFlight == 0, "Cannot pin a client with requests in flight")
         assert(isAuthenticated, "Cannot pin a client that has not logged in")
         begunRecord().linkBegan(now: now)
-        pin?.notePause(serverIsPaused)
+        pin?.notePause(serverIsPaused, isOnlyForPause: isPinOver)
         // A link for a login has neither the client's user nor its database, so nothing else should keep the client there.
         if needsLinkForLogin {
             window.forgetLargeReplies()
