@@ -8,7 +8,7 @@ public struct LinkPreparation: Equatable {
     public private(set) var bindingCount = 0
 
     /// Returns nil if the identities differ: a link changes its user only if its client asks for it.
-    public init?(from carried: SessionState, to wanted: SessionState) {
+    public init?(from carried: SessionState, to wanted: SessionState, namesByHello: Bool = false) {
         guard carried.identity == wanted.identity else { return nil }
         if carried.protocolVersion != wanted.protocolVersion {
             add(OwnCommand.encode("HELLO", String(wanted.protocolVersion)))
@@ -18,7 +18,9 @@ public struct LinkPreparation: Equatable {
             add(OwnCommand.encode("SELECT", String(wanted.database)))
             bindingCount += 1
         }
-        if carried.name != wanted.name { add(OwnCommand.encode("CLIENT", [Array("SETNAME".utf8), wanted.name])) }
+        guard carried.name != wanted.name else { return }
+        let naming: [[UInt8]] = [Array("SETNAME".utf8), wanted.name]
+        add(namesByHello ? OwnCommand.encode("HELLO", [Array(String(wanted.protocolVersion).utf8)] + naming) : OwnCommand.encode("CLIENT", naming))
     }
 
     /// Makes the link wait for the reply to everything, so that the server shows the name before the client is answered.

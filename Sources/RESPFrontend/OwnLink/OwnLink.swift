@@ -24,8 +24,8 @@ final class OwnLink: UpstreamLinkOwner {
     private(set) var lastRow: Int?
 
     /// Whether the link is held for the client's name, whether or not its commands use it.
-    let showsName: Bool
-    /// Whether the link is kept only because no other client may get it, and this one may need it again.
+    private(set) var showsName: Bool
+    /// Whether the link is kept only because no other client may get it as it is, and this one may need it again.
     var isLingering: Bool = false
     /// Whether the link has restored the client's state, and so was opened ahead of those for commands.
     var wentFirst: Bool = false
@@ -271,14 +271,19 @@ final class OwnLink: UpstreamLinkOwner {
     /// Gives the client's database, protocol and name to a link that was opened for a login alone, and on which the client stays.
     private func completeState(of link: UpstreamLink) {
         let wanted = client.session.state.named(as: link.carried)
-        guard link.carried != wanted, let preparation = LinkPreparation(from: link.carried, to: wanted) else { return }
+        guard link.carried != wanted, let preparation = link.preparation(for: wanted) else { return }
         link.prepare(wanted, preparation)
     }
 
-    /// The client keeps a link whose id it knows, one that shows its name, and for a moment one that nobody else may get.
+    /// The client keeps a link whose id it knows, one that shows its name, and for a moment one that nobody else may get as it is.
     private func keepOrGiveBack(_ link: UpstreamLink) {
+        // Redis itself has named the link of a client with its own user.
+        let hasNameOfUser: Bool = link.carried.identity > 0 && !link.carried.name.isEmpty
+        if hasNameOfUser, !showsName, !link.isSpent, client.group == nil {
+            showsName = pool.dedicatedLinks.takeRoomForName()
+        }
         guard !client.session.keepsLink, !showsName || link.isSpent else { return }
-        if link.isSpent, !showsName {
+        if link.isSpent || hasNameOfUser, !showsName {
             let isFit = !link.mayOweReplies && !link.isUnblocking && replies.isClean && link.carried == client.session.state
             isLingering = isFit && pool.links.arePlentiful
         }

@@ -39,7 +39,7 @@ struct OwnLinkChoice {
     }
 
     private func prepared(_ own: OwnLink) -> OwnLink? {
-        guard let link = own.link, var preparation = LinkPreparation(from: link.carried, to: client.session.state) else { return nil }
+        guard let link = own.link, var preparation = link.preparation(for: client.session.state) else { return nil }
         if client.session.needsLinkForLogin {
             preparation.confirmName()
         }
@@ -84,7 +84,7 @@ struct OwnLinkChoice {
             OwnLink(for: client, showsName: true) { client.pool.dedicatedLinks.namedLink(carrying: state, for: $0) }
         }
         guard let link = client.own?.link else { return true }
-        if link.isReady, var preparation = LinkPreparation(from: link.carried, to: state) {
+        if link.isReady, var preparation = link.preparation(for: state) {
             preparation.confirmName()
             link.prepare(state, preparation)
         }

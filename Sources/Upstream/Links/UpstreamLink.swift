@@ -82,6 +82,8 @@ public final class UpstreamLink: StreamSocketDelegate {
     private(set) var askedAt = 0
     /// When the link was last used. Set by the pool.
     var idleSince = 0
+    /// Whether the pool has ever taken it back.
+    var hasBeenIdle: Bool = false
     private(set) var owner: (any UpstreamLinkOwner)?
     public let pool: UpstreamPool
     private var session = UpstreamSession()
@@ -195,6 +197,12 @@ public final class UpstreamLink: StreamSocketDelegate {
         writes?.abandoned(now: MonotonicClock.nowMilliseconds())
         isOptional = false
         self.owner = owner
+    }
+
+    /// Returns what gives the link this `state`; nil if that has another user.
+    public func preparation(for state: SessionState) -> LinkPreparation? {
+        // A client's user may lack the right to CLIENT SETNAME, but no rule can forbid HELLO.
+        LinkPreparation(from: carried, to: state, namesByHello: carried.identity > 0 && session.serverVersion != .beforeHello)
     }
 
     /// Gives the link this `state` by `preparation`, whose replies are discarded. Nothing may be in flight. If the server may

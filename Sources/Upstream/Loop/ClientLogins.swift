@@ -35,8 +35,8 @@ final class ClientLogins {
     }
 
     var usedCount: Int { logins.count - unusedSince.count }
+    var unusedNumbers: [Int] { Array(unusedSince.keys) }
 
-    func isUnused(_ number: Int) -> Bool { unusedSince[number] != nil }
     func contains(user: [UInt8]) -> Bool { logins.values.contains { $0.user == user } }
     subscript(number: Int) -> Login? { logins[number] }
 

@@ -70,13 +70,22 @@ public final class DedicatedLinks {
     /// Returns a link for a client with a name, so that CLIENT LIST shows it; nil if too many are used for names, or if there is
     /// no room for another one. The server shows the name once the link is ready.
     public func namedLink(carrying state: SessionState, for owner: any UpstreamLinkOwner) -> UpstreamLink? {
-        guard namedLinkCount < pool.settings.redis.namedLinks, pool.links.all.count < pool.settings.linksMax, pool.context.files.arePlentiful,
-            let link = pool.links.link(carrying: state, confirmsName: true, for: owner)
-        else { return nil }
+        guard hasRoomForName, let link = pool.links.link(carrying: state, confirmsName: true, for: owner) else { return nil }
         namedLinkCount += 1
         return link
     }
 
-    /// Notes that a link from ``namedLink(carrying:for:)`` is no longer needed for its name.
+    /// Returns whether a client may keep the link that already shows its name.
+    public func takeRoomForName() -> Bool {
+        guard hasRoomForName else { return false }
+        namedLinkCount += 1
+        return true
+    }
+
+    private var hasRoomForName: Bool {
+        namedLinkCount < pool.settings.redis.namedLinks && pool.links.all.count < pool.settings.linksMax && pool.context.files.arePlentiful
+    }
+
+    /// Notes that a link is no longer needed for its name.
     public func namedLinkEnded() { namedLinkCount -= 1 }
 }

@@ -13,8 +13,7 @@ public final class IdleLinks: UpstreamLinkOwner {
     /// Links are closed before the server does so, because a request sent at that moment would be lost. The limit is learned from the first
     /// link that it closes: the user may not be allowed to run CONFIG GET.
     private(set) var millisecondsMax = Int.max
-    /// The most recently used link is the last.
-    private var links: [UpstreamLink] = []
+    private var links = IdleLinkIndex()
     private var demand = LinkDemand()
     /// The next idle link, while it is being opened.
     private var settling: UpstreamLink?
@@ -39,22 +38,21 @@ public final class IdleLinks: UpstreamLinkOwner {
         if !pool.settings.isClusterNode, demand.isEmpty { expect(SessionState()) }
         // Only a new link shows that a lost node is back.
         if pool.links.isLost { demand.keepOne(SessionState()) }
-        guard let missing = demand.first(where: { count(carrying: $0) < countWanted(of: $0) }) else { return }
+        guard let missing = demand.first(where: { links.count(carrying: $0) < countWanted(of: $0) }) else { return }
         if missing.identity != 0 || pool.access.mayServeOwnUser { settling = pool.links.open(carrying: missing, for: self) }
     }
 
     private func countWanted(of state: SessionState) -> Int { demand.count(of: state, most: (warmCount + 1) / 2) }
-    private func count(carrying state: SessionState) -> Int { links.count { $0.carried.shared == state } }
 
     /// Notes that clients need links with `state`.
     public func expect(_ state: SessionState) { demand.expect(state) }
 
-    func holds(_ state: SessionState) -> Bool { links.contains { $0.carried.agrees(with: state) && !$0.isHeld } }
+    func holds(_ state: SessionState) -> Bool { links.contains(carrying: state) { !$0.isHeld } }
 
     /// Whether an idle link has the proxy's own identity.
-    public var holdsOwn: Bool { links.contains { $0.carried.identity == 0 && !$0.isHeld } }
+    public var holdsOwn: Bool { links.links(of: 0).contains { !$0.isHeld } }
 
-    /// Removes and returns a link with the user of `state`, preferably one that already has that state.
+    /// Removes and returns a link with the user of `state`, preferably one that already has its database and protocol.
     ///
     /// - Parameter isShared: whether many clients will use it.
     func take(carrying state: SessionState, isShared: Bool) -> UpstreamLink? {
@@ -65,55 +63,47 @@ public final class IdleLinks: UpstreamLinkOwner {
         // The last link is one too few: the pool needs one to end blocking commands at a failover.
         defer { if links.isEmpty, needsMore { demand.wasShort(of: state) } }
         // The name can be changed without waiting for the reply, the rest cannot.
-        if let index = links.lastIndex(where: { $0.carried == state && !$0.isHeld })
-            ?? links.lastIndex(where: { $0.carried.agrees(with: state) && !$0.isHeld })
-        {
-            return links.remove(at: index)
-        }
+        if let link = links.take(carrying: state, where: { !$0.isHeld }) { return link }
         if needsMore, !links.isEmpty { demand.wasShort(of: state) }
         // Other users may not be allowed to change the rest. For them, a new link is set up before it is authenticated.
         let selectsItself = pool.access.demandsPassword && pool.users.introducer(of: state.identity) == nil
         func mayChange(_ link: UpstreamLink) -> Bool {
             state.identity <= 0 || link.carried.database == state.database || selectsItself && state.database != 0
         }
-        return links.lastIndex { $0.carried.identity == state.identity && !$0.isHeld && mayChange($0) }.map { links.remove(at: $0) }
+        return links.take(of: state.identity) { !$0.isHeld && mayChange($0) }
     }
 
     /// Removes and returns a link with `state` that is younger than `time`, in monotonic milliseconds.
     func take(carrying state: SessionState, openedAfter time: Int) -> UpstreamLink? {
-        links.lastIndex { $0.startedAt > time && $0.carried.agrees(with: state) && !$0.isHeld }.map { links.remove(at: $0) }
+        links.take(carrying: state) { $0.startedAt > time && !$0.isHeld }
     }
 
     /// Removes and returns a link on which the login of `identity` can be checked again. Its user stays the same, whatever Redis answers.
-    func takeForLogin(of identity: Int) -> UpstreamLink? {
-        links.lastIndex { $0.carried.identity == identity && $0.takesLogin }.map { links.remove(at: $0) }
-    }
+    func takeForLogin(of identity: Int) -> UpstreamLink? { links.take(of: identity, where: \.takesLogin) }
 
     /// Closes a link of some client's user, to make room at the server.
-    func releaseOfAnyUser() { links.lastIndex { $0.carried.identity > 0 && !$0.isHeld }.map { links.remove(at: $0) }?.releaseAnswered() }
+    func releaseOfAnyUser() { links.take { $0.carried.identity > 0 && !$0.isHeld }?.releaseAnswered() }
 
     func releaseAll(of identity: Int) {
-        while let index = links.firstIndex(where: { $0.carried.identity == identity }) {
-            links.remove(at: index).releaseAnswered()
+        while let link = links.take(of: identity, where: { _ in true }) {
+            link.releaseAnswered()
         }
     }
 
     /// Removes and returns a link with `state` that need not be replaced.
     func takeSurplus(carrying state: SessionState) -> UpstreamLink? {
-        guard count(carrying: state) > countWanted(of: state) else { return nil }
-        return links.lastIndex { $0.carried == state && !$0.isHeld }.map { links.remove(at: $0) }
+        guard links.count(carrying: state) > countWanted(of: state) else { return nil }
+        return links.take(carrying: state) { !$0.isHeld }
     }
 
     /// Removes and returns a link for a question of the pool itself.
-    func takeAny() -> UpstreamLink? { links.lastIndex { !$0.isHeld && $0.isReady }.map { links.remove(at: $0) } }
+    func takeAny() -> UpstreamLink? { links.take { !$0.isHeld && $0.isReady } }
 
     /// Removes and returns a link of the proxy's own user on which no reply is awaited.
-    func takeQuiet() -> UpstreamLink? { links.lastIndex { $0.loginChance == .now() }.map { links.remove(at: $0) } }
+    func takeQuiet() -> UpstreamLink? { links.take(of: 0) { $0.loginChance == .now() } }
 
-    /// Removes and returns a link for the last commands to a former master, even if sending is held.
-    func takeMessenger() -> UpstreamLink? {
-        links.lastIndex { $0.isReady && $0.unsentBytes == 0 && $0.carried.identity == 0 }.map { links.remove(at: $0) }
-    }
+    /// Removes and returns a link of `identity` for the last commands to a former master, even if sending is held.
+    func takeMessenger(of identity: Int) -> UpstreamLink? { links.take(of: identity) { $0.isReady && $0.unsentBytes == 0 } }
 
     /// Takes back a link with nothing in flight, and without state except for ``UpstreamLink/carried``.
     public func takeBack(_ link: UpstreamLink) {
@@ -164,47 +154,48 @@ public final class IdleLinks: UpstreamLinkOwner {
     func keep(_ link: UpstreamLink) {
         guard link.isReady, !link.isSpent, link.generation == pool.route?.generation else { return link.releaseAnswered() }
         guard pool.users.isKnown(link.carried.identity) else { return link.releaseAnswered() }
-        // A user that may not name connections could not remove the name, and the next client would see it.
-        guard link.carried.name.isEmpty || link.carried.identity == 0 else { return link.releaseAnswered() }
         // CLIENT LIST must not show a client that has left.
         link.show(nil)
-        if !link.carried.name.isEmpty, let preparation = LinkPreparation(from: link.carried, to: link.carried.shared) {
+        if !link.carried.name.isEmpty, let preparation = link.preparation(for: link.carried.shared) {
             link.lend(to: self, link.carried.shared, preparation)
         } else {
             link.lend(to: self)
         }
         link.idleSince = pool.loop.nowMilliseconds
         links.append(link)
-        if link.carried.identity > 0, links.count > Self.departedLinksMax {
+        // A link that returns adds no connection at the server.
+        let isNew: Bool = !exchange(&link.hasBeenIdle, with: true)
+        if isNew, link.carried.identity > 0, links.count > Self.departedLinksMax {
             limitDepartedLinks(sparing: link.carried.identity)
         }
     }
 
     /// - Parameter identity: that of a client that may be just logging in.
     private func limitDepartedLinks(sparing identity: Int) {
-        func hasDeparted(_ link: UpstreamLink) -> Bool {
-            link.carried.identity != identity && !link.isHeld && pool.users.isUnused(link.carried.identity)
-        }
-        guard links.count(where: hasDeparted) > Self.departedLinksMax, let oldest = links.firstIndex(where: hasDeparted) else { return }
-        links.remove(at: oldest).releaseAnswered()
+        let departedUsers: [Int] = pool.users.unusedIdentities.filter { $0 != identity }
+        let departed: [UpstreamLink] = departedUsers.flatMap(links.links).filter { !$0.isHeld }
+        guard departed.count > Self.departedLinksMax, let oldest = departed.min(by: IdleLinkIndex.isOlder) else { return }
+        links.remove(oldest)?.releaseAnswered()
     }
 
     func removeAll() {
-        links = []
+        links = IdleLinkIndex()
         (settling, millisecondsMax) = (nil, .max)
     }
 
     /// Closes the oldest link to make room for another.
-    func releaseOldest() {
-        if !links.isEmpty { links.removeFirst().release() }
-    }
+    func releaseOldest() { links.takeOldest()?.release() }
 
-    func releaseAll() { while !links.isEmpty { releaseOldest() } }
+    func releaseAll() {
+        for link in links.takeAll(where: { _ in true }) {
+            link.release()
+        }
+    }
 
     /// Closes the links that nobody may get any longer, and checks those that may be silent.
     func removeSpent() {
-        while let index = links.firstIndex(where: \.isSpent) {
-            takeBack(links.remove(at: index))
+        for link in links.takeAll(where: \.isSpent) {
+            takeBack(link)
         }
         if settling?.isSpent == true { settling.take()?.release() }
     }
@@ -217,16 +208,17 @@ public final class IdleLinks: UpstreamLinkOwner {
 
     /// Closes surplus links that were idle for longer than the timeout, and those that the server may be about to close.
     func sweep(now: Int) {
-        while let index = links.firstIndex(where: { $0.isReady && now - $0.idleSince > millisecondsMax }) { links.remove(at: index).release() }
         if pool.context.files.areShort { releaseAll() }
-        while links.count > warmCount {
-            let surplus = links.firstIndex { link in
-                now - link.idleSince > pool.settings.redis.idleLinkTimeoutMilliseconds
-                    && count(carrying: link.carried.shared) > countWanted(of: link.carried)
-            }
-            guard let surplus else { return }
-            links.remove(at: surplus).release()
+        let timeout: Int = pool.settings.redis.idleLinkTimeoutMilliseconds
+        let due: [UpstreamLink] = links.takeOldest { link, alikeCount, totalCount in
+            let idleMilliseconds: Int = now - link.idleSince
+            guard idleMilliseconds <= millisecondsMax else { return true }
+            return idleMilliseconds > timeout && totalCount > warmCount && alikeCount > countWanted(of: link.carried)
         }
+        for link in due {
+            link.release()
+        }
+        links.removeEmptyShelves()
     }
 
     public var loginChance: LoginChance { .now() }
@@ -255,6 +247,6 @@ public final class IdleLinks: UpstreamLinkOwner {
             if case .lost = reason { serverClosedLink(after: pool.loop.nowMilliseconds - link.idleSince) }
             pool.loop.atTurnEnd { [self] in warmUp() }
         }
-        links.removeAll { $0 === link }
+        links.remove(link)
     }
 }

@@ -91,7 +91,7 @@ public final class PoolLinks {
             link.lend(to: owner)
             return link
         }
-        guard var preparation = LinkPreparation(from: link.carried, to: state) else {
+        guard var preparation = link.preparation(for: state) else {
             link.release()
             return nil
         }
@@ -104,7 +104,7 @@ public final class PoolLinks {
     func optionalLink(carrying state: SessionState, for owner: any UpstreamLinkOwner) -> UpstreamLink? {
         guard pool.hasRoute else { return nil }
         let surplus = pool.idle.takeSurplus(carrying: state.shared)
-        if let preparation = LinkPreparation(from: state.shared, to: state) {
+        if let preparation = surplus?.preparation(for: state) {
             surplus?.lend(to: owner, state, preparation)
         }
         guard let link = surplus ?? open(carrying: state, use: .ownLink, for: owner) else { return nil }

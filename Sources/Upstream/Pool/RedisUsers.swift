@@ -92,8 +92,8 @@ public final class RedisUsers {
     /// Returns whether links may be opened with this identity.
     func isKnown(_ number: Int) -> Bool { number <= 0 || identities[number] != nil }
 
-    /// Returns whether all clients that had this identity have left.
-    func isUnused(_ number: Int) -> Bool { identities.isUnused(number) }
+    /// The identities whose clients have all left, in no order.
+    var unusedIdentities: [Int] { identities.unusedNumbers }
 
     /// Returns the credentials of this identity; nil for the proxy's own.
     func credentials(of number: Int) -> UpstreamHandshake.Client? { identities[number]?.credentials }
