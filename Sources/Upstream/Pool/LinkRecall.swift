@@ -42,12 +42,16 @@ public final class LinkRecall {
             links[key] = nil
             if !link.isGone, !link.isUnblocking, isBlocked || link.heldBackBytes > 0 { link.fence() }
         }
-        guard !blocked.isEmpty else { return }
-        guard let messenger = pool.idle.takeMessenger() else { return openMessenger() }
-        pool.unblockings.begin(blocked) { _ in messenger }
+        for (identity, blocked) in pool.unblockings.byMessenger(blocked) {
+            if let messenger = pool.idle.takeMessenger(of: identity) {
+                pool.unblockings.begin(blocked) { _ in messenger }
+            } else {
+                openMessenger(as: identity)
+            }
+        }
     }
 
-    private func openMessenger() {
+    private func openMessenger(as identity: Int) {
         guard !isOpeningMessenger else { return }
         let question = ServerQuestion(OwnCommand.encode("PING")) { [self] answered in
             isOpeningMessenger = false
@@ -56,7 +60,7 @@ public final class LinkRecall {
             pool.idle.takeBack(link)
             proceed()
         }
-        isOpeningMessenger = pool.links.open(carrying: SessionState(), for: question) != nil
+        isOpeningMessenger = pool.links.open(carrying: SessionState(identity: identity), for: question) != nil
         if !isOpeningMessenger {
             hasMessengerFailed = true
         }

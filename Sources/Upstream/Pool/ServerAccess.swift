@@ -24,6 +24,9 @@ public final class ServerAccess {
     /// Whether Redis decides about clients without a password, because the proxy has none of its own.
     var lacksPassword: Bool { pool.settings.login.password == nil }
 
+    /// Whether only the clients can log in. What the proxy does for a client, it then does as that client's user.
+    var lacksLogin: Bool { demandsPassword && lacksPassword }
+
     /// Returns whether Redis serves a client that connects now without a password. If that is unknown, opens a link to find out;
     /// waiting clients are notified afterwards.
     public func verdictOnNewcomers() -> DefaultUserAccess.Verdict {

@@ -12,6 +12,12 @@ final class Unblockings {
         return pool.loop.nowMilliseconds + (isServerSilent ? 0 : pool.holdMilliseconds)
     }
 
+    /// Groups links with blocking commands by the identity that ends those commands: the proxy's own, or else that of their clients.
+    func byMessenger(_ links: [(link: UpstreamLink, id: Int)]) -> [(identity: Int, links: [(link: UpstreamLink, id: Int)])] {
+        let groups = Dictionary(grouping: links) { pool.access.lacksLogin ? max(0, $0.link.carried.identity) : 0 }
+        return groups.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
+    }
+
     /// Returns nil if there is no link over which the commands could be ended.
     ///
     /// - Parameters:

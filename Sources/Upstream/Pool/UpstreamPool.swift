@@ -317,7 +317,7 @@ public final class UpstreamPool {
             unblockings.end()
             promotions.drop()
         } else {
-            beginUnblocking(at: isLeftOnPurpose ? lastRoute : nil)
+            beginUnblocking(isLeftOnPurpose: isLeftOnPurpose)
         }
         if !isForReload { unblockings.hurry() }
         roundTrip = RoundTripTime()
@@ -327,15 +327,17 @@ public final class UpstreamPool {
     }
 
     /// Keeps links with blocking commands for a moment, if there is a link to end the commands.
-    ///
-    /// - Parameter route: where such a link may be opened if none is idle.
-    private func beginUnblocking(at route: MasterRoute?) {
+    private func beginUnblocking(isLeftOnPurpose: Bool) {
         // The id of a link to an earlier master would name another client here.
         let present: [UpstreamLink] = links.all.values.filter { $0.generation == generation && $0.hasOnlyBlockingCommand }
         let blocked: [(link: UpstreamLink, id: Int)] = present.compactMap { link in link.serverID.map { (link, $0) } }
-        guard settings.keepsClients, !blocked.isEmpty else { return }
-        unblockings.begin(blocked) { owner in
-            idle.takeMessenger() ?? route.flatMap { links.open(carrying: SessionState(), to: $0, for: owner) }
+        guard settings.keepsClients else { return }
+        for (identity, blocked) in unblockings.byMessenger(blocked) {
+            // Only the proxy's own user has a spare link for this.
+            let route: MasterRoute? = isLeftOnPurpose || identity != 0 ? lastRoute : nil
+            unblockings.begin(blocked) { owner in
+                idle.takeMessenger(of: identity) ?? route.flatMap { links.open(carrying: SessionState(identity: identity), to: $0, for: owner) }
+            }
         }
     }
 
