@@ -13,6 +13,8 @@ final class ServerQuestion: UpstreamLinkOwner {
     var isConfirmed = true
     /// Whether a late answer makes a client wait for a slow server, and not for a failover; see ``ServerPace``.
     var isAwaitedByClient = false
+    /// Is called if the server refuses the link's user, or that user lacks the right to a request before the last.
+    var wasForbidden: () -> Void = {}
     private var replies = ReplyStream(bytesMax: 64 << 10)
 
     /// - Parameter isOfClient: whether a client has sent it so, and MONITOR should show it.
@@ -34,14 +36,21 @@ final class ServerQuestion: UpstreamLinkOwner {
     }
 
     var asksAgainAfterLoss: Bool { true }
-    func linkClosed(_ link: UpstreamLink, reason: LinkEnd) { done(nil) }
+
+    func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
+        if case .handshake(.authentication) = reason { wasForbidden() }
+        done(nil)
+    }
 
     func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
         replies.append(bytes)
         do {
             while let answer = try replies.next() {
                 if !skipsLists || answer.elements == nil { repliesLeft -= 1 }
-                guard repliesLeft == 0 else { continue }
+                guard repliesLeft == 0 else {
+                    if answer.errorText?.hasPrefix("NOPERM") ?? false { wasForbidden() }
+                    continue
+                }
                 if isAwaitedByClient { link.noteAnswer() }
                 return done((link, answer))
             }

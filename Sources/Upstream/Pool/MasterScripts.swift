@@ -34,6 +34,7 @@ public final class MasterScripts {
     private var loadingSince: Int?
     /// Whether the server may lack more than is being loaded.
     private var isLoadingOutdated = false
+    private var loaders = ScriptLoaders()
 
     init(_ pool: UpstreamPool) {
         self.pool = pool
@@ -44,18 +45,34 @@ public final class MasterScripts {
 
     private var isLoading: Bool { loadingSince != nil }
 
-    /// Whether no script may be called yet. While the server is away, a client's link could be the first to find it back.
-    var areMissing: Bool {
-        isLoading || pool.links.isLost && generation == .max && !cache.isEmpty && pool.access.mayServeOwnUser && !pool.links.isAnyReady
+    /// The identity that loads the scripts; nil if the server would serve none that is known.
+    private var loaderIdentity: Int? {
+        if pool.access.lacksLogin { return loaders.current }
+        return pool.access.mayServeOwnUser ? 0 : nil
     }
+
+    /// Returns whether a user may call no script yet.
+    func areMissing(for identity: Int) -> Bool {
+        guard pool.access.lacksLogin else {
+            // While the server is away, a client's link could be the first to find it back.
+            return isLoading || pool.links.isLost && generation == .max && !cache.isEmpty && pool.access.mayServeOwnUser && !pool.links.isAnyReady
+        }
+        let hadLoader: Bool = loaders.current != nil
+        guard loaders.offer(identity) else { return isLoading }
+        // Later attempts are left to the sweep, because they could fail at once again.
+        if !hadLoader { load() }
+        return isLoading || generation != pool.generation && !cache.isEmpty
+    }
+
+    func forgetUser(_ identity: Int) { loaders.forget(identity) }
 
     /// Notes a change to the server's scripts. Returns whether it is new.
     func note(_ event: ScriptEvent) -> Bool {
         if event == .flushed { pool.shortScripts.forget() }
         let isFirst: Bool = cache.isEmpty
         guard cache.note(event) else { return false }
-        // The first loop never rests, so it asks for all.
-        if isFirst, pool.context.index == 0, pool.cluster == nil {
+        // The first loop never rests, so it asks for all. But only the loop of a client knows that client's login.
+        if isFirst, pool.context.index == 0 || pool.access.lacksLogin, pool.cluster == nil {
             pool.loop.atTurnEnd { [self] in identifyHolder() }
         }
         pool.cluster?.scripts.note(event)
@@ -64,7 +81,7 @@ public final class MasterScripts {
 
     /// Asks which process is receiving the first script. It is not asked again after a failure, because another one might answer then.
     private func identifyHolder() {
-        guard let current = pool.route?.generation, pool.hasRoute, pool.access.mayServeOwnUser else { return }
+        guard let current = pool.route?.generation, pool.hasRoute, let identity = loaderIdentity else { return }
         let question = ServerQuestion(Self.identification) { [unowned self] answered in
             guard let answered else { return }
             pool.idle.takeBack(answered.link)
@@ -73,7 +90,7 @@ public final class MasterScripts {
             pool.context.tellOthers { [index = pool.index] in if $0.pools.indices.contains(index) { $0.pools[index].scripts.holder = found } }
         }
         question.isConfirmed = false
-        guard let link = pool.links.link(carrying: SessionState(), for: question), link.isReady else { return }
+        guard let link = pool.links.link(carrying: SessionState(identity: identity), for: question), link.isReady else { return }
         question.linkBecameReady(link)
     }
 
@@ -87,7 +104,10 @@ public final class MasterScripts {
         load()
     }
 
-    func serverMayHaveRestarted() { (generation, isLoadingOutdated) = (.max, true) }
+    func serverMayHaveRestarted() {
+        (generation, isLoadingOutdated) = (.max, true)
+        loaders.forgetRefusals()
+    }
 
     /// Notes that the server may lack scripts even if it is the same process.
     func serverMayBeEmpty() {
@@ -109,25 +129,27 @@ public final class MasterScripts {
             lacksScripts = false
             return
         }
-        guard pool.access.mayServeOwnUser else { return }
+        guard let identity = loaderIdentity else { return }
         let mayBeHolder: Bool = !lacksScripts && holder?.generation == current
-        let question: ServerQuestion = mayBeHolder ? comparison(in: current) : loader(in: current)
-        if pool.links.open(carrying: SessionState(), for: question) != nil { (loadingSince, isLoadingOutdated) = (now, false) }
+        let question: ServerQuestion = mayBeHolder ? comparison(in: current, as: identity) : loader(in: current, as: identity)
+        if pool.links.open(carrying: SessionState(identity: identity), for: question) != nil { (loadingSince, isLoadingOutdated) = (now, false) }
     }
 
     /// Returns the question whether the master is still the holder. Another process gets the scripts over the same link.
-    private func comparison(in current: UInt64) -> ServerQuestion {
-        ServerQuestion(Self.identification) { [unowned self] answered in
+    private func comparison(in current: UInt64, as identity: Int) -> ServerQuestion {
+        let question = ServerQuestion(Self.identification) { [unowned self] answered in
             guard let answered else { return loadingEnded(on: nil, in: current) }
             let found: Holder? = Holder(generation: current, information: answered.answer)
-            guard let found, found.processID == holder?.processID else { return loader(in: current).ask(on: answered.link) }
+            guard let found, found.processID == holder?.processID else { return loader(in: current, as: identity).ask(on: answered.link) }
             loadingEnded(on: answered.link, in: current)
         }
+        question.wasForbidden = { [unowned self] in wasForbidden(to: identity) }
+        return question
     }
 
-    private func loader(in current: UInt64) -> ServerQuestion {
+    private func loader(in current: UInt64, as identity: Int) -> ServerQuestion {
         let loads: (bytes: [UInt8], count: Int) = cache.requests
-        return ServerQuestion(loads.bytes + Self.identification, count: loads.count + 1) { [unowned self] answered in
+        let question = ServerQuestion(loads.bytes + Self.identification, count: loads.count + 1) { [unowned self] answered in
             if let answered, !isLoadingOutdated {
                 holder = Holder(generation: current, information: answered.answer)
                 lacksScripts = false
@@ -135,6 +157,15 @@ public final class MasterScripts {
             answered?.link.mayOweReplies = true
             loadingEnded(on: answered?.link, in: current)
         }
+        question.wasForbidden = { [unowned self] in wasForbidden(to: identity) }
+        return question
+    }
+
+    /// Leaves the scripts to another client's user. The proxy's own user has no substitute.
+    private func wasForbidden(to identity: Int) {
+        guard identity != 0 else { return }
+        loaders.wasRefused(identity)
+        isLoadingOutdated = true
     }
 
     /// - Parameter link: nil if it was lost.

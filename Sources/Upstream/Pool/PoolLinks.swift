@@ -82,7 +82,7 @@ public final class PoolLinks {
         carrying state: SessionState, mayCallScripts: Bool = true, isNew: Bool = false, isShared: Bool = false, confirmsName: Bool = false,
         for owner: any UpstreamLinkOwner
     ) -> UpstreamLink? {
-        guard pool.hasRoute, !mayCallScripts || !pool.scripts.areMissing else { return nil }
+        guard pool.hasRoute, !mayCallScripts || !pool.scripts.areMissing(for: state.identity) else { return nil }
         if !owner.goesFirst, pool.subscribers.holdBackCommands() { return nil }
         guard let link = isNew ? pool.idle.take(carrying: state, openedAfter: lostAt) : pool.idle.take(carrying: state, isShared: isShared) else {
             return open(carrying: state, use: isShared ? .sharedLink : .ownLink, for: owner)

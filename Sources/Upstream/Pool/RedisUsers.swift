@@ -44,6 +44,7 @@ public final class RedisUsers {
 
     func forget(_ number: Int) {
         introducers[number] = nil
+        pool.scripts.forgetUser(number)
         pool.cluster?.stopMirrorLinks(of: number) { _ in true }
         pool.sharedLinks.dropGroups(of: number) { _ in true }
         pool.idle.releaseAll(of: number)
