@@ -59,6 +59,8 @@ final class CommandInquiry: FrontConnection, MasterWaiter {
     private func ask() {
         let now = pool.loop.nowMilliseconds
         guard asked.isEmpty, !wanted.isEmpty, now >= askedAt + Self.paceMilliseconds else { return }
+        // The names wait for a client whose user can ask.
+        guard identity == 0 ? !pool.access.lacksLogin : pool.users.isKnown(identity) else { return }
         switch pool.sharedLinks.link(carrying: SessionState(identity: identity), slot: Int(owner.slot)) {
         case .ready(let link):
             (asked, wanted, askedAt, generation) = (Array(wanted), [], now, pool.route?.generation)

@@ -36,9 +36,14 @@ package final class LearnedCommands {
     }
 
     func met(_ name: String, at pool: UpstreamPool) {
-        // Before several masters, the command waits for the answer further on. And without a password of its own, the proxy cannot ask.
-        guard pool.cluster == nil, !pool.access.lacksPassword || pool.access.servesWithoutPassword else { return }
+        // Before several masters, the command waits for the answer further on.
+        guard pool.cluster == nil else { return }
         _ = inquiry(at: pool).verdict(on: name, since: pool.loop.nowMilliseconds - Self.absenceMilliseconds)
+    }
+
+    /// Lets the master be asked as the user of a client that has an unknown command, if the proxy has no login of its own.
+    package func mayAsk(as identity: Int, at pool: UpstreamPool) {
+        inquiry(at: pool).identity = pool.access.lacksLogin ? max(0, identity) : 0
     }
 
     /// Asks the masters of `pools` about a command that must wait for the answer.
