@@ -424,6 +424,12 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if link.separatesRefusals, count > 0, ReplicaRefusal.matches(bytes) { return close(.linkLost) }
         dispatcher.repliesArrived(in: link.context, for: owner)
         pass(bytes, completing: count, atOnce: link.session.ledger.isEmpty, link.context)
+        if isRefusedAsStranger(in: bytes) { close(.protocolError, .lingering) }
+    }
+
+    /// Returns whether Redis has refused a request as too long for a client without a login. Redis then closes the connection.
+    @inline(__always) func isRefusedAsStranger(in replies: UnsafeRawBufferPointer) -> Bool {
+        session.state.identity == SessionState.unauthenticated && replies.contains("-ERR Protocol error: unauthenticated".utf8)
     }
 
     func receivedRouted(_ bytes: UnsafeRawBufferPointer, completing count: Int) {

@@ -199,6 +199,7 @@ final class OwnLink: UpstreamLinkOwner {
             return StateRestorer(client: client).read(bytes, restoring, on: self)
         }
         guard reader.read(bytes) else { return }
+        guard !client.isRefusedAsStranger(in: bytes) else { return client.close(.protocolError, .lingering) }
         repliesWereRead()
         client.closeWhenSettled()
         if !client.takesReplies {
