@@ -23,6 +23,11 @@ package enum FailoverOutcome: Sendable, Equatable {
         "\(replica) lacks the latest writes, and could be promoted without them; try again, or set its replica-priority to 0"
     }
 
+    static func reason(noLoginAt master: Endpoint) -> String {
+        "\(master) wants a password, and Mastergate has none, so nothing shows that the replicas have the last writes; "
+            + "set redis.watch_password, and redis.watch_user for an ACL user; `mastergate failover --force` moves the master anyway"
+    }
+
     static func reason(noOffsetAt master: Endpoint) -> String {
         "\(master) tells no replication offset, so nothing shows that the replicas have its last writes; "
             + "check that Mastergate's user may call ROLE or INFO; `mastergate failover --force` moves the master anyway"

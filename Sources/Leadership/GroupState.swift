@@ -30,6 +30,9 @@ package struct GroupState {
         return limit > 0 ? CatchUp.limitMilliseconds + limit : nil
     }
 
+    /// Whether the master answers nothing without a password, and the watch has none.
+    private var lacksLogin: Bool { lastReply?.role == .undisclosed }
+
     /// The offset that each replica has last acknowledged to the master.
     var acknowledgedOffsets: [Endpoint: UInt64] { lastReply?.role.replicaOffsets ?? [:] }
 
@@ -41,7 +44,8 @@ package struct GroupState {
 
     /// Returns why an operator's failover of `master` does not begin; nil if it may.
     func refusal(toFailOver master: Endpoint, isForced: Bool) -> String? {
-        guard isMasterSilent else { return refusalToMove }
+        let needsOffset: Bool = !isForced && handoverMilliseconds != nil
+        guard isMasterSilent else { return needsOffset && lacksLogin ? FailoverOutcome.reason(noLoginAt: master) : refusalToMove }
         // While its replicas still follow it, a silent master is moved as any other.
         let promotion: ForcedPromotion? = prospects.forcedPromotion(after: master)
         guard isForced ? promotion?.staleFavourite != nil : refusalToMove != nil else { return nil }
