@@ -4,7 +4,7 @@
 enum Exception: CaseIterable {
     // Replies and data
     case oldRead, readLostTwice, suspectedRead, runAtFormerMaster, severalFaults, uncheckedMaster, halfClose, stalledThread, masterTakenBack
-    case readAfterHold, readBeforeWrite, lateSubscriber, behindOverdue, beyondClientMemory
+    case readAfterHold, readBeforeWrite, lateSubscriber, behindOverdue, beyondClientMemory, errorAfterLeaving
     // The watch
     case holdAfterAbort, holdAfterHello, holdAcrossReload
     // Groups that an operator must repair
@@ -30,6 +30,8 @@ enum Exception: CaseIterable {
         case .uncheckedMaster:
             ("WritesReference", "With `failover.empty_master: replace`, which confirmed writes and the quick failover imply, each instance checks")
         case .halfClose: ("RareDifferences", "A client may close its sending side and still read its replies.")
+        case .errorAfterLeaving:
+            ("RareDifferences", "gets `-NOMASTER` or 503 for each dropped command, and `-UNKNOWN` for each that was in flight.")
         case .stalledThread:
             ("RareDifferences", "For a client that waits while its thread stalls, the hold counts on, even if other threads serve again.")
         case .holdAfterAbort: ("FollowingTheMaster", "When a promotion is aborted, the next announcement begins a new hold.")

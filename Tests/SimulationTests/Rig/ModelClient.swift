@@ -21,6 +21,7 @@ final class ModelClient {
         var clientNumber = 0
         /// Whether its reply has arrived before that of an earlier command, and so before `answeredAt`. Only HTTP/2 allows that.
         var hasOvertaken = false
+        var isAnsweredAfterLeaving = false
 
         func writes(_ key: String) -> Bool { kind == .write && words[1] == key }
     }
@@ -145,6 +146,7 @@ final class ModelClient {
         guard index < commands.count else { return }
         commands[index].clientNumber = number
         commands[index].answeredAt = timeline.now
+        commands[index].isAnsweredAfterLeaving = hasLeft
         let command = commands[index]
         timeline.note(
             "client\(number) gets \(reply) for \(command.words.prefix { $0 != Self.padding }.joined(separator: " ")), sent at \(command.sentAt)")

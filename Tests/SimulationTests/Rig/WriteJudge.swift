@@ -233,6 +233,9 @@ final class WriteJudge {
             if exceptions.grant(.readAfterHold, if: timesAfterHold.contains(command.answeredAt)) {
                 return nil
             }
+            if exceptions.grant(.errorAfterLeaving, if: command.isAnsweredAfterLeaving) {
+                return nil
+            }
             suspectsLeft -= 1
             return exceptions.grant(.suspectedRead, if: suspectsLeft >= 0) ? nil : "without a second try"
         case (.queued, nil): return reply == .simpleString("QUEUED") ? nil : "so it is outside of its transaction"
