@@ -131,6 +131,12 @@ static inline int mg_peer_has_left(int fd) {
     return poll(&p, 1, 0) == 1 && (p.revents & (rdhup | POLLHUP | POLLERR)) != 0;
 }
 
+// Whether the peer has reset the connection, or has closed both sides of a Unix socket.
+static inline int mg_is_broken(int fd) {
+    struct pollfd p = {fd, 0, 0};
+    return poll(&p, 1, 0) == 1;
+}
+
 static inline int mg_is_readable(int fd) {
     struct pollfd p = {fd, POLLIN, 0};
     return poll(&p, 1, 0) == 1;

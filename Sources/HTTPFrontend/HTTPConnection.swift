@@ -27,6 +27,10 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         case isCarried, hasEnded, hasLeft, isDraining, isPumping
         /// The socket has failed, and the connection stays only until the rest of a pipeline has run.
         case isOrphan
+        /// The client has given up its link and its router, and stays only for the errors of its commands.
+        case hasLeftServers
+        /// The same, because its next reply has not come.
+        case hasWaitedInVain
     }
 
     let http: HTTPLoopState
@@ -79,6 +83,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var http2: HTTP2Stream? { flags[.isCarried] ? socket?.carrier as? HTTP2Stream : nil }
     /// Whether the client has closed its side.
     var hasEnded: Bool { flags[.hasEnded] }
+    var hasLeftServers: Bool { flags[.hasLeftServers] }
+    /// Why the commands of a client that has given up are dropped.
+    var dropReason: CloseReason { flags[.hasWaitedInVain] ? .halfClosed : .leftInHold }
     var stream: HTTPStream? { unfinished?.stream }
     var webSocket: WebSocketSession? { unfinished?.webSocket }
     var sender: CommandRunner { CommandRunner(client: self) }
@@ -261,6 +268,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if unfinished?.hasWaitingRequests ?? false || inputCount > 0 || hasEnded || flags[.isDraining] || socket?.isReadingWanted != true { pump() }
     }
 
+    /// Calls ``pump()`` at the end of the turn, because the caller may be within it.
+    func pumpLater() { context.loop.atTurnEnd { [self] in pump() } }
+
     /// Starts what can start, reads more while there is room, and closes once everything is done.
     func pump() {
         guard !flags[.isPumping] else { return }
@@ -280,7 +290,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     @inline(__always) private func startRequests() {
-        guard dispatcher.ending != .gaveUp else { return }
+        guard dispatcher.ending != .doubted else { return }
         var served: Int
         repeat {
             // The rules are read once, unless a request names another service.
@@ -484,8 +494,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
         guard link === dispatcher.link else { return }
+        guard !link.endedHalfClosed else { return close(.clientClosed) }
         // Nothing runs again for a client that has left.
-        guard !hasEnded, !link.endedHalfClosed else { return close(link.endedHalfClosed ? .clientClosed : .leftInHold) }
+        guard !hasEnded else { return dropCommands(.leftInHold, returned: requests) }
         readsHandedOver(requests, from: link)
     }
 
@@ -603,11 +614,40 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         pump()
     }
 
+    func cut() { close(.shutdown) }
+
+    /// Gives up the link and the router of a client that has closed its sending side. Each of its requests then gets an error.
+    ///
+    /// - Parameter returned: the verdicts on the commands in flight, if their link has given some.
+    func dropCommands(_ reason: CloseReason, returned: [ReturnedRequest]? = nil) {
+        guard socket != nil, !exchange(&flags[.hasLeftServers], with: true) else { return }
+        flags[.hasWaitedInVain] = reason == .halfClosed
+        let verdicts: [ReturnedRequest] = returned ?? verdictsInFlight
+        dispatcher.inputEnded(as: .gaveUp, of: owner, at: pool)
+        sender.dropLink(closingRouter: true)
+        dispatcher.stopWaiting(at: pool, self)
+        unfinished?.departureCheck = nil
+        noteActivity()
+        if !verdicts.isEmpty {
+            ReturnedCommands.takeBack(verdicts, of: self, database: 0, isRedirection: false)
+        }
+        pumpLater()
+    }
+
+    private var verdictsInFlight: [ReturnedRequest] {
+        dispatcher.verdictsIfLeft(count: inFlight.count - (unfinished?.replies?.answeredCount ?? 0), of: owner, in: context)
+    }
+
     /// The one way to end the connection.
-    func close(_ reason: CloseReason, _ manner: ClientClosing.Manner? = nil) {
+    func close(_ given: CloseReason, _ manner: ClientClosing.Manner? = nil) {
         guard let socket else { return }
         let hasAsked = webSocket?.answerClose(on: socket) ?? false
-        ClientClosing(hasAsked && reason == .clientClosed ? .requested : reason, manner).close(self, socket, release: releaseAll)
+        let isUsualEnd: Bool = [.clientClosed, .requested, .networkError].contains(given)
+        let reason: CloseReason = hasLeftServers && isUsualEnd ? dropReason : hasAsked && given == .clientClosed ? .requested : given
+        if !isAllAnswered {
+            context.noteDropped(verdictsInFlight.count { $0 == .notExecuted } + (unfinished?.unsentCount ?? 0), reason)
+        }
+        ClientClosing(reason, manner).close(self, socket, release: releaseAll)
         if flags[.isOrphan] { context.loop.atTurnEnd { [self] in leaveLoop() } }
     }
 
@@ -631,7 +671,11 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         connection?.abortDroppingOutput()
     }
 
-    func routerDisconnects(_ reason: CloseReason) { close(reason, reason == .clientClosed ? .finishing : .aborting) }
+    func routerDisconnects(_ reason: CloseReason) {
+        guard !reason.needsErrors else { return dropCommands(reason) }
+        close(reason, reason == .clientClosed ? .finishing : .aborting)
+    }
+
     func linkGaveUpWaiting(_ link: SharedLink) { close(.outputLimit) }
     func writeWasDropped() { dispatcher.inputEnded(as: .gaveUp, of: owner, at: pool) }
 

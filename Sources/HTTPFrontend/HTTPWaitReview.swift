@@ -11,13 +11,16 @@ struct HTTPWaitReview {
 
     var wait: ClientWait {
         guard client.stream == nil else { return .listening }
-        let readsLater = !client.hasRoom || client.unfinished.map { $0.isPostponed || $0.memorySince != nil } ?? false
+        let isStopped: Bool = client.dispatcher.ending.stopsRequests && !client.hasLeftServers
+        let readsLater = isStopped || !client.hasRoom || client.unfinished.map { $0.isPostponed || $0.memorySince != nil } ?? false
         let hasUnreadRequests = client.inputCount > 0 && readsLater || client.webSocket?.hasWaitingMessages ?? false
         let hasBacklog = client.hasBacklog || hasUnreadRequests || client.webSocket?.isChangingSubscriptions ?? false
         var facts = client.dispatcher.facts(
             of: client.owner, at: client.pool, inFlight: client.inFlight.count, hasBacklog: hasBacklog, silentMilliseconds: client.silentMilliseconds)
         // The end has stood behind the requests that were held.
         facts.isHeld = facts.isHeld || client.hasEnded && client.unfinished?.departureCheck != nil
+        // The errors for dropped commands wait only until the client reads.
+        facts.isHeld = facts.isHeld && !client.hasLeftServers
         facts.isBlocked = client.isBlocked
         facts.hasUnanswered = hasBacklog || !client.inFlight.isEmpty
         facts.isListening = client.webSocket != nil
@@ -32,17 +35,28 @@ struct HTTPWaitReview {
         let isInputOver = client.hasEnded || client.stream != nil && socket.hasPeerLeftUnread
         var peer = ClientWait.Peer(socket, hasEnded: isInputOver, silentMilliseconds: silence, router: context.routers[client.owner])
         peer.isIdleTimeOver = idleLimit > 0 && silence > idleLimit
-        if peer.input != .open, client.dispatcher.ending == .unseen {
-            let ending = ClientWait.ending(
-                of: peer, graceMilliseconds: client.pool.graceMilliseconds, endAge: socket.millisecondsSinceLastPacket, wait)
-            client.dispatcher.inputEnded(as: ending, of: client.owner, at: client.pool)
+        if peer.input != .open || client.dispatcher.ending == .doubted, reviewEnding(peer, socket) {
+            client.noteActivity()
+            return client.pumpLater()
         }
         switch ClientWait.verdict(on: peer, wait) {
         case .goOn: break
         case .halfCloseLink: client.dispatcher.halfCloseBlockedLink(of: client.owner, at: client.pool)
         case .close(.idleTimeout) where client.isInBody && !peer.hasUnsentOutput: client.refuseBegunRequest(.requestTimeout, .idleTimeout)
+        case .close(let reason) where reason.needsErrors && !client.hasLeftServers && !peer.isReplyWithheld: client.dropCommands(reason)
         case .close(let reason): client.close(reason)
         }
+    }
+
+    /// Returns whether the client has just shown that it still reads, so that its requests can go on.
+    private func reviewEnding(_ peer: ClientWait.Peer, _ socket: StreamSocket) -> Bool {
+        let former: ClientWait.Ending = client.dispatcher.ending
+        // A browser's kernel still takes bytes after a close frame, although the page gets none of them.
+        let ending: ClientWait.Ending = former.reviewed(
+            peer, socket, at: client.pool, wait, mayStillRead: client.webSocket == nil,
+            isReplyDue: client.dispatcher.isReplyDue(to: client.owner, in: context, inFlight: client.inFlight.count))
+        client.dispatcher.inputEnded(as: ending, of: client.owner, at: client.pool)
+        return former == .doubted && ending == .awaitsReplies
     }
 
     /// While something is waiting, some more input is read, so that the client's end is noticed.

@@ -12,6 +12,7 @@ final class ReturnedCommands: RetryingClient {
     private init(_ client: HTTPConnection) { self.client = client }
 
     var isEmpty: Bool { queue.isEmpty }
+    var unsentCount: Int { queue.all.count(where: \.isToRun) }
     var heldBytes: Int { queue.byteCount }
     var wasCutShort: Bool { queue.wasCutShort }
     func replyArrived() { queue.replyArrived() }
@@ -33,7 +34,7 @@ final class ReturnedCommands: RetryingClient {
         let returned = work.returned ?? ReturnedCommands(client)
         work.returned = returned
         returned.commands.putFirst(lost.map { ($0.0, database) })
-        returned.queue.add(lost.map(\.1), countingAt: isRedirection ? nil : client.pool)
+        returned.queue.add(lost.map(\.1), countingAt: isRedirection || client.dispatcher.ending == .gaveUp ? nil : client.pool)
         client.pump()
     }
 
@@ -70,8 +71,13 @@ final class ReturnedCommands: RetryingClient {
     func answerReturned(with reply: [UInt8]) { client.responder.respond(commands.removeFirst().shown, reply: reply.span) }
 
     func answerReturned(with failure: RequestFailure, awaitsData: Bool) {
+        let shown: ReplyPresentation = commands.removeFirst().shown
+        guard failure == .unknown || client.dispatcher.ending != .gaveUp else {
+            _ = client.sender.drop(shown)
+            return
+        }
         client.context.traffic.sawError(kind: failure == .unknown ? "UNKNOWN" : "NOMASTER", for: client.owner)
-        client.responder.respond(GatewayAnswer(failure), commands.removeFirst().shown)
+        client.responder.respond(GatewayAnswer(failure), shown)
     }
 }
 
@@ -81,6 +87,7 @@ extension GatewayAnswer {
             switch failure {
             case .unknown: .outcomeUnknown
             case .outOfFiles: .outOfFiles
+            case .dropped: .dropped
             case .cutShort, .noMasterInPool, .noMasterInCluster, .masterLoading, .slotMoves: .masterUnavailable
             }
     }

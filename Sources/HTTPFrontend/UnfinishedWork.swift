@@ -24,6 +24,15 @@ final class UnfinishedWork {
         /// WebSocket in Webdis mode: refuse a command, because only subscriptions are allowed now.
         case refuseAfterSubscription
 
+        fileprivate var commandCount: Int {
+            switch self {
+            case .run(let command): command.presentation.isPreface ? 0 : 1
+            case .settle, .subscription: 1
+            case .batch(let batch): batch.remainingCount
+            case .respond, .proceed, .reply, .upgrade, .refuseAfterSubscription: 0
+            }
+        }
+
         fileprivate var heldBytes: Int {
             switch self {
             case .run(let command), .subscription(_, let command): command.arguments.count
@@ -65,6 +74,8 @@ final class UnfinishedWork {
     /// Whether a request waits to be begun.
     var hasBacklog: Bool { !backlog.isEmpty || plannedBytes != nil || returned?.isEmpty == false }
     var hasWaitingRequests: Bool { hasBacklog || webSocket?.hasWaitingMessages ?? false }
+    /// The number of commands that are planned, and that no link has.
+    var unsentCount: Int { backlog.all.reduce(returned?.unsentCount ?? 0) { $0 + $1.commandCount } }
     var heldBytes: Int {
         let arriving = input.capacity + (plannedBytes ?? 0) + (webSocket?.messageBytes ?? 0)
         let waiting = backlog.all.reduce(returned?.heldBytes ?? 0) { $0 + $1.heldBytes }

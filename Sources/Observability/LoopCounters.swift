@@ -26,6 +26,8 @@ package struct LoopCounters: Sendable, Equatable {
     /// Connections that have ended, by the name of the reason.
     private var respCloses: [String: Int] = [:]
     private var httpCloses: [String: Int] = [:]
+    /// Commands that were accepted and never sent to Redis, by the name of the reason for which their connection has ended.
+    package var droppedCommands: [String: Int] = [:]
     /// Unsent bytes to clients.
     package var clientBufferBytes = 0
     /// HTTP requests refused before they reached Redis, with status 403 and 421.
@@ -75,6 +77,7 @@ package struct LoopCounters: Sendable, Equatable {
         handshakesFailed.add(other.handshakesFailed)
         respCloses.merge(other.respCloses, uniquingKeysWith: +)
         httpCloses.merge(other.httpCloses, uniquingKeysWith: +)
+        droppedCommands.merge(other.droppedCommands, uniquingKeysWith: +)
         clientBufferBytes += other.clientBufferBytes
         httpForbidden += other.httpForbidden
         httpMisdirected += other.httpMisdirected

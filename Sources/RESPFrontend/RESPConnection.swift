@@ -153,7 +153,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         flags[.isProcessing] = true
         let used = process(bytes, at: pool)
         flags[.isProcessing] = false
-        if used < bytes.count { begunSlowPath.input.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
+        if used < bytes.count, !flags[.hasLeft] { begunSlowPath.input.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
         if flags[.isDueAgain] { return processPending() }
         // Without waiting input and output, reading goes on.
         if slowPath != nil || socket.unsentBytes > 0 || !socket.isReadingWanted { balanceReading() }
@@ -288,7 +288,10 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         var input = slowPath.input.takeAll()
         let used = input.withUnsafeBytes { process($0, at: pool) }
         input.consume(used)
-        if socket != nil { slowPath.input.putBack(input) }
+        guard let reason = slowPath.closeReason else { return slowPath.input.putBack(input) }
+        // The end of the connection could not see this input.
+        var rest: UnansweredRequests = session.unansweredRequests()
+        context.noteDropped(input.withSpan { rest.add(input: $0) }, reason)
     }
 
     /// Continues with what is waiting, and closes if that was the last thing to do.
@@ -351,7 +354,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         }
         while offset < bytes.count, socket != nil, slowPath?.isKilled != true {
             // Requests may have returned from a link meanwhile, and those come first.
-            if flags[.isDueAgain] || dispatcher.ending == .gaveUp { return offset }
+            if flags[.isDueAgain] || dispatcher.ending.stopsRequests { return offset }
             if !access.isKnown, !checkAccess() { return offset }
             if session.isPinned ? awaitsOwnLink(before: span.extracting(droppingFirst: offset)) : session.isMidRequest && router?.takesPiece == false
             {
@@ -375,7 +378,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             case .waits: return offset
             }
         }
-        return bytes.count
+        return offset
     }
 
     /// Counts commands that were sent over the client's own link.
@@ -520,8 +523,10 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// - Parameter server: the pool that has lost the link; nil if a router gets the requests, which paces itself.
     func requeue(_ requests: [ReturnedRequest], lostAt server: UpstreamPool?) {
         // Nothing runs again for a client that has left.
-        guard !hasEnded || requests.isEmpty else { return close(.leftInHold) }
-        runAgain(requests, after: server)
+        guard hasEnded, !requests.isEmpty else { return runAgain(requests, after: server) }
+        begunSlowPath.begunRetries.add(requests, countingAt: nil)
+        dispatcher.inputEnded(as: .gaveUp, of: owner, at: pool)
+        closeWhenSettled()
     }
 
     private func runAgain(_ requests: [ReturnedRequest], after server: UpstreamPool?) {
@@ -720,6 +725,8 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         waiting.review()
     }
 
+    func cut() { close(.shutdown) }
+
     func kill(_ reason: CloseReason) {
         begunSlowPath.isKilled = true
         context.loop.atTurnEnd { [self] in close(reason) }
@@ -748,7 +755,11 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// The one way to end the connection. Requests that a link has accepted still reach the master.
     func close(_ reason: CloseReason, _ manner: ClientClosing.Manner? = nil) {
         guard let socket else { return }
-        ClientClosing(reason, manner).close(self, socket, name: session.state.name, release: releaseAll)
+        slowPath?.closeReason = reason
+        let unanswered: UnansweredRequests? = waiting.dropRequests(reason)
+        let farewell: Farewell? = socket.isOpen ? unanswered.map { Farewell(to: self, $0, reason, hasInputEnded: hasEnded) } : nil
+        ClientClosing(reason, farewell == nil ? manner : .deferred).close(self, socket, name: session.state.name, release: releaseAll)
+        farewell?.begin(on: socket)
         if flags[.isOrphan] {
             context.loop.atTurnEnd { [self] in leaveLoop() }
         }
@@ -758,6 +769,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         context.accounts.close(self, owner)
         pool.users.clientChanged(from: heldIdentity, to: 0)
         flags[.hasLeft] = true
+        flags[.hasEnded] = true
         dropLinks()
         slowPath?.input.removeAll()
         slowPath?.retries?.removeAll()

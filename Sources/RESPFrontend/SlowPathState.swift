@@ -37,6 +37,8 @@ final class SlowPathState {
     var isDraining = false
     /// Whether the client has reset its connection without closing it first.
     var hasAborted = false
+    /// Nil while the connection lasts.
+    var closeReason: CloseReason?
 
     var begunRetries: RetryQueue {
         let begun = retries ?? RetryQueue()

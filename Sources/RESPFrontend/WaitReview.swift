@@ -48,6 +48,34 @@ struct WaitReview {
         return hasWrites
     }
 
+    /// Whether the client will get a reply although its unsent requests are kept back.
+    private var isReplyDue: Bool {
+        let incompleteCount: Int = client.session.isMidRequest ? 1 : 0
+        return client.session.ownAwaitedCount > incompleteCount
+            || client.dispatcher.isReplyDue(to: client.owner, in: context, inFlight: client.session.inFlight - incompleteCount)
+    }
+
+    /// Counts the requests that the end of the connection drops. Returns them if the client must get their errors.
+    func dropRequests(_ reason: CloseReason) -> UnansweredRequests? {
+        guard client.session.awaitedCount > 0 || client.hasPendingRequests || reason.needsErrors else { return nil }
+        var requests: UnansweredRequests = client.session.unansweredRequests()
+        let inFlightCount: Int = requests.add(verdictsInFlight(countsReplies: reason.needsErrors) + (client.slowPath?.retries?.all ?? []))
+        let unsentCount: Int = client.slowPath?.input.withSpan { requests.add(input: $0) } ?? 0
+        context.noteDropped(inFlightCount + unsentCount, reason)
+        // A reply that is cut short tells the client enough.
+        let mayAnswer: Bool = client.dispatcher.mayReplaceNextReply(of: client.owner, in: context) && client.own?.replies.partialBytes ?? 0 == 0
+        return reason.needsErrors && mayAnswer ? requests : nil
+    }
+
+    /// - Parameter countsReplies: whether a transaction on a shared link needs a verdict for each of its commands.
+    private func verdictsInFlight(countsReplies: Bool) -> [ReturnedRequest] {
+        if let pin = client.session.pin, pin.awaitedCount > 0 {
+            return pin.verdicts(heldBytes: client.own?.link?.heldBackBytes ?? 0)
+        }
+        let replyCount: Int = countsReplies ? client.dispatcher.link?.session.ledger.replyCount(of: client.owner) ?? 0 : 0
+        return client.dispatcher.verdictsIfLeft(count: max(replyCount, client.session.inFlight), of: client.owner, in: context)
+    }
+
     /// Carries out what the client's wait means now.
     func review() {
         guard let socket = client.socket else { return }
@@ -55,10 +83,14 @@ struct WaitReview {
         let idleLimit = context.settings.listen.idleTimeoutMilliseconds
         peer.isIdleTimeOver = idleLimit > 0 && peer.silentMilliseconds > idleLimit
         peer.isLoginTimeOver = !client.session.isAuthenticated && client.loggedOutMilliseconds > context.settings.client.loginTimeoutMilliseconds
-        if peer.input != .open, client.dispatcher.ending == .unseen {
-            let ending = ClientWait.ending(
-                of: peer, graceMilliseconds: client.pool.graceMilliseconds, endAge: socket.millisecondsSinceLastPacket, wait)
+        if peer.input != .open || client.dispatcher.ending == .doubted {
+            let former: ClientWait.Ending = client.dispatcher.ending
+            let ending: ClientWait.Ending = former.reviewed(peer, socket, at: client.pool, wait, isReplyDue: isReplyDue)
             client.dispatcher.inputEnded(as: ending, of: client.owner, at: client.pool)
+            if former == .doubted, ending == .awaitsReplies {
+                client.noteActivity()
+                return client.proceed()
+            }
         }
         switch ClientWait.verdict(on: peer, wait) {
         case .goOn: break

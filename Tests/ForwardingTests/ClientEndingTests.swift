@@ -2,12 +2,12 @@ import Forwarding
 import Testing
 
 @Suite("What the end of a client's input means") struct ClientEndingTests {
-    @Test("a client has given up only if it had waited when its end arrived", arguments: [(0, true), (600, true), (700, false), (2000, false)])
-    func lateNotice(endAge: Int, hasGivenUp: Bool) {
+    @Test("a client may have given up only if it had waited when its end arrived", arguments: [(0, true), (600, true), (700, false), (2000, false)])
+    func lateNotice(endAge: Int, isDoubted: Bool) {
         var peer = ClientWait.Peer()
         peer.input = .ended
         peer.silentMilliseconds = 900
-        #expect(ClientWait.ending(of: peer, graceMilliseconds: 200, endAge: endAge, .inFlight) == (hasGivenUp ? .gaveUp : .awaitsReplies))
+        #expect(ClientWait.ending(of: peer, graceMilliseconds: 200, endAge: endAge, .inFlight) == (isDoubted ? .doubted : .awaitsReplies))
     }
 
     @Test("a client that wants no replies has not given up") func silenced() {

@@ -77,6 +77,9 @@ extension RealServers {
             #expect(try node.command("CLUSTER", "SETSLOT", "\(slot)", "MIGRATING", cluster.id(1)) == .ok)
             try client.send("RENAME", key, key + "2")
             client.stream.shutdownWriting()
+            let error = String(decoding: try client.stream.read(), as: UTF8.self)
+            // The node may be refusing the write once more just then.
+            #expect(error.hasPrefix("-NOMASTER the client closed its sending side") || error.hasPrefix("-UNKNOWN"), "\(error)")
             #expect(try client.stream.read().isEmpty)
             #expect(try node.command("GET", key) == .bulk("old"))
         }

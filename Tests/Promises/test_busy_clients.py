@@ -10,7 +10,7 @@ from processes import eventually, wait_until
 from servers import LISTENER
 from stages import CALM, CRASH, STEADY_CRASH, Moment
 from steady import WAYS, SteadyClient
-from test_departures import disconnects, send_and_half_close
+from test_departures import dropped, send_and_half_close
 
 # More than failover.client_memory and redis.link_buffer.
 BACKLOG_BYTES = 1_300_000
@@ -108,12 +108,11 @@ def pipeline_that_must_wait(cell, reason):
     return [write] * 41 if reason == "length" else [write, ["EVAL", "return 1", 1, cell.key()], write]
 
 
-@promise(CALM, [RESP2, HTTP], reason=["length", "script"])
-def test_nothing_runs_late_for_a_client_that_has_given_up_in_a_stall(cell, reason):
+def end_in_a_stall(cell, commands, end):
+    """Returns a client that has sent the commands, has waited for a stalled master, and has then been given to `end`."""
     gate = cell.own_gate({"redis.warm_links": 0})
     client = cell.connect(gate)
     client.must("RPUSH", cell.key(), "first")
-    commands = pipeline_that_must_wait(cell, reason)
     with stalled_master(cell):
         if cell.protocol == HTTP:
             client.post("/pipeline", [words(command) for command in commands])
@@ -121,15 +120,48 @@ def test_nothing_runs_late_for_a_client_that_has_given_up_in_a_stall(cell, reaso
             client.send_all(commands)
         gate.catch_up()
         time.sleep(1)
-        client.socket.shutdown(socket.SHUT_WR)
+        end(client)
         gate.catch_up()
-    replies = [client.receive()] if cell.protocol == HTTP else [client.receive() for _ in commands]
-    expect_equal(replies[-1], CLOSED, "the last reply")
-    ran = cell.home.master.direct.must("LLEN", cell.layout.stored_name(cell.key())) - 1
-    expect(0 < ran < sum(command[0] == "RPUSH" for command in commands), f"{ran} writes have run")
-    if cell.protocol != HTTP:
-        expect_equal(replies.index(CLOSED), ran, "the replies, beside the writes that have run")
-        expect_equal(disconnects(gate), {"left_in_hold": 1}, "the reasons")
+    return client
+
+
+def pushes(commands):
+    return sum(command[0] == "RPUSH" for command in commands)
+
+
+def pushed(cell):
+    return cell.home.master.direct.must("LLEN", cell.layout.stored_name(cell.key())) - 1
+
+
+@promise(CALM, [RESP2, HTTP], reason=["length", "script"])
+def test_nothing_runs_late_for_a_client_that_has_given_up_in_a_stall(cell, reason):
+    commands = pipeline_that_must_wait(cell, reason)
+    end_in_a_stall(cell, commands, lambda client: client.close())
+    expect(eventually(lambda: dropped(cell.last_gate)), "no command is counted as dropped")
+    expect(0 < pushed(cell) < pushes(commands), f"{pushed(cell)} writes have run")
+    count = sum(dropped(cell.last_gate).values())
+    expect(count >= pushes(commands) - pushed(cell), f"only {count} commands are counted, and {pushed(cell)} writes have run")
+
+
+@promise(CALM, [RESP2], reason=["length", "script"])
+def test_load_whose_end_comes_in_a_stall_runs_whole(cell, reason):
+    commands = pipeline_that_must_wait(cell, reason)
+    client = end_in_a_stall(cell, commands, lambda client: client.socket.shutdown(socket.SHUT_WR))
+    expect_equal([client.receive() for _ in commands][-1], 1 + pushes(commands), "the last reply")
+    expect_equal((client.receive(), dropped(cell.last_gate)), (CLOSED, {}), "the end, and the dropped commands")
+
+
+@promise(CALM, [HTTP], reason=["length", "script"])
+def test_pipeline_whose_end_comes_in_a_stall_tells_what_has_run(cell, reason):
+    """Its reply leaves only as a whole, so nothing can ask the client's kernel beforehand."""
+    commands = pipeline_that_must_wait(cell, reason)
+    replies = end_in_a_stall(cell, commands, lambda client: client.socket.shutdown(socket.SHUT_WR)).receive()
+    expect(isinstance(replies, list) and len(replies) == len(commands), f"the reply: {replies}")
+    results = [reply for command, reply in zip(commands, replies, strict=True) if command[0] == "RPUSH" and not is_error(reply)]
+    expect_equal(len(results), pushed(cell), "the results, beside the writes that have run")
+    errors = [reply for reply in replies if is_error(reply)]
+    expect(all("dropped" in error.text for error in errors), f"the errors: {set(errors)}")
+    expect_equal(sum(dropped(cell.last_gate).values()), len(errors), "the dropped commands")
 
 
 @promise(CALM, [RESP2], reason=["length", "script"])
@@ -143,7 +175,7 @@ def test_pipeline_with_its_end_right_behind_it_outlasts_a_stall(cell, reason):
         send_and_half_close(client, *commands)
         gate.catch_up()
         time.sleep(0.7)
-    expect_equal([client.receive() for _ in commands][-1], 1 + sum(command[0] == "RPUSH" for command in commands), "the last reply")
+    expect_equal([client.receive() for _ in commands][-1], 1 + pushes(commands), "the last reply")
 
 
 LATER_WRITES = {

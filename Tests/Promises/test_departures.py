@@ -4,7 +4,7 @@ import re
 import socket
 import struct
 
-from clients import CLOSED, HTTP, RESP2, RESP3
+from clients import CLOSED, HTTP, RESP2, RESP3, verdict
 from matrix import expect, expect_equal, needs_version, promise
 from processes import eventually, wait_until
 from servers import WATCHER
@@ -18,6 +18,16 @@ def disconnects(gate):
     """The number of Redis clients' connections that have ended, by reason."""
     samples = re.findall(r'^mastergate_client_disconnects_total\{listener="resp",reason="(\w+)"\} (\d+)', gate.admin("GET", "/metrics"), re.M)
     return {reason: int(count) for reason, count in samples if count != "0"}
+
+
+def dropped(gate):
+    """The number of commands that were dropped, by reason."""
+    samples = re.findall(r'^mastergate_commands_dropped_total\{reason="(\w+)"\} (\d+)', gate.admin("GET", "/metrics"), re.M)
+    return {reason: int(count) for reason, count in samples if count != "0"}
+
+
+def is_dropped(reply):
+    return verdict(reply) == "NOMASTER" and "dropped" in reply.text
 
 
 def send_and_half_close(client, *commands):
@@ -178,8 +188,29 @@ def test_pop_that_finds_no_link_is_dropped_with_its_client(cell):
         block(cell, cell.connect(gate), "BLPOP", cell.key("empty"), 0)
     client = cell.connect(gate)
     send_and_half_close(client, ["BLPOP", cell.key(), 0])
-    expect_equal(client.receive(), CLOSED, "BLPOP")
+    reply = client.receive()
+    expect(is_dropped(reply) and client.receive() == CLOSED, f"BLPOP: {reply}")
     expect_equal(disconnects(gate), {"left_in_hold": 1}, "the reasons")
+
+
+@promise(CALM, [RESP2, HTTP])
+def test_commands_that_are_dropped_in_a_hold_are_answered_counted_and_logged(cell):
+    gate = cell.own_gate()
+    client = cell.connect(gate)
+    client.must("SET", cell.key(), 0)
+    gate.command("PAUSE")
+    count = 1 if cell.protocol == HTTP else 3000
+    send_and_half_close(client, *[["INCR", cell.key()]] * count)
+    replies = [client.receive() for _ in range(count)]
+    expect(all(map(is_dropped, replies)), f"the replies: {set(replies)}")
+    gate.command("RESUME")
+    expect_equal(dropped(gate), {"left_in_hold": count}, "the dropped commands")
+
+    def logged():
+        return sum(int(number) for number in re.findall(r"commands were dropped.*commands=(\d+)", gate.log()))
+
+    expect(eventually(lambda: logged() == count), f"the log: {gate.log()[-500:]}")
+    expect_equal(cell.connect(gate).call("GET", cell.key()), "0", "the counter")
 
 
 @promise(CALM, [RESP2], where=lambda layout: layout is OneServer)

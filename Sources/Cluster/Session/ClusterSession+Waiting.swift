@@ -23,6 +23,19 @@ extension ClusterSession {
         countWaiting()
     }
 
+    /// The verdicts on the client's unanswered requests if nothing more is sent. Only a request that waits with all its parts has not run.
+    public var verdictsIfStopped: [ReturnedRequest] {
+        var waitingParts: [Int: Int] = [:]
+        for request in waiting where request.isUntouched {
+            waitingParts[request.place, default: 0] += 1
+        }
+        return (pending.head..<pending.nextPlace).compactMap { place in
+            guard let record = pending[place] else { return .unknown }
+            guard !record.isSilent else { return nil }
+            return waitingParts[place] == (record.answer?.partCount ?? 1) ? .notExecuted : .unknown
+        }
+    }
+
     /// Takes over a new map.
     public func mapChanged(_ map: ShardMap, now: Int) {
         recordPlainCopies()

@@ -62,6 +62,12 @@ struct WaitingRequest {
 
     var place: Int { record.place }
 
+    /// Whether it is a whole request, or a whole part of one, that has had no effect at any server.
+    var isUntouched: Bool {
+        let continuesEarlierWork: Bool = isRerun || precondition != nil || record.sweep != nil || record.refusedScript != nil
+        return !continuesEarlierWork && part < record.gather().partCount
+    }
+
     /// Whether it concerns all keys, so that nothing may overtake it.
     var isForAll: Bool {
         switch target {

@@ -7,6 +7,8 @@ final class StreamExtras {
     var isDrainReportDue = false
     var isWritingHeld = false
     var isLingering = false
+    /// Whether nothing was sent since ``StreamSocket/watchDelivery()``.
+    var awaitsOutput = false
     /// How often lingering may be prolonged; 0 if it ends after a number of bytes too.
     var lingerRoundsLeft: UInt8 = 0
     /// How many of the next reads take only a little, because input was spliced.
@@ -23,8 +25,8 @@ final class StreamExtras {
     /// Whether the carrier took less than it was offered.
     var isCarrierFull = false
 
-    /// Whether bytes don't go to the kernel unchanged.
-    var isIndirect: Bool { tls != nil || carrier != nil }
+    /// Whether bytes must pass the output buffer, because they are changed, carried or watched.
+    var isIndirect: Bool { tls != nil || carrier != nil || awaitsOutput }
 }
 
 extension StreamSocket {

@@ -9,6 +9,13 @@ public protocol StreamCarrier: AnyObject {
     func wantsInput()
     /// Called when the socket is closed; it neither offers nor accepts anything more.
     func carriedClosed()
+    /// What has become of the bytes that it has taken.
+    var delivery: Delivery { get }
+}
+
+extension StreamCarrier {
+    /// A peer that ends a stream of its connection wants nothing more of that stream.
+    public var delivery: Delivery { .refused }
 }
 
 extension StreamSocket {

@@ -11,11 +11,18 @@ extension StreamSocket {
     public var hasPeerLeftUnread: Bool { !isReadingWanted && hasPeerLeft }
 
     /// How long ago the kernel has got the peer's last packet; 0 if that is unknown.
-    public var millisecondsSinceLastPacket: Int {
+    public var millisecondsSinceLastPacket: Int { tcpInformation.map { Int($0.tcpi_last_ack_recv) } ?? 0 }
+
+    /// Returns whether the peer's last packet, which has ended its input, came that soon after its last bytes; false if that is unknown.
+    public func hasEndedAfterInput(withinMilliseconds limit: Int) -> Bool {
+        tcpInformation.map { Int($0.tcpi_last_data_recv) - Int($0.tcpi_last_ack_recv) <= limit } ?? false
+    }
+
+    /// Nil for a Unix socket, and for a carrier.
+    var tcpInformation: tcp_info? {
         var information = tcp_info()
         var size = socklen_t(MemoryLayout<tcp_info>.size)
-        guard fd >= 0, getsockopt(fd, Int32(IPPROTO_TCP), TCP_INFO, &information, &size) == 0 else { return 0 }
-        return Int(information.tcpi_last_ack_recv)
+        return fd >= 0 && getsockopt(fd, Int32(IPPROTO_TCP), TCP_INFO, &information, &size) == 0 ? information : nil
     }
 
     /// Returns whether the peer has taken bytes since the last call. The kernel holds megabytes, so on a slow line the output buffer alone

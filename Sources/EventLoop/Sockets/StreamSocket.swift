@@ -245,6 +245,7 @@ public final class StreamSocket: SocketEventHandler {
     }
 
     @inline(__always) private func writeOnce(_ bytes: UnsafeRawBufferPointer) -> WriteOutcome {
+        extras?.awaitsOutput = false
         if let carrier = extras?.carrier {
             let count = carrier.carry(bytes)
             return count > 0 ? .wrote(count) : .wouldBlock

@@ -40,6 +40,12 @@ public struct Pin {
         return heldBytes == 0 ? wholeCount : min(wholeCount, record.link.sent.all(unsentBytes: heldBytes).count { $0.wasHandedOver })
     }
 
+    /// Returns the verdicts on the requests in flight if the link is closed now, without its last `heldBytes`.
+    public func verdicts(heldBytes: Int) -> [ReturnedRequest] {
+        let heldCount: Int = heldBytes > 0 && isMatched ? record.link.sent.all(unsentBytes: heldBytes).count { !$0.wasHandedOver } : 0
+        return (0..<awaitedCount).map { $0 < awaitedCount - heldCount ? .unknown : .notExecuted }
+    }
+
     /// Sets what the connection knows before the next requests.
     public func update(now: Int, isMessageBegun: Bool) {
         record.link.nowMilliseconds = now

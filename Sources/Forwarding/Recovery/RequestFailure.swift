@@ -12,6 +12,8 @@ public enum RequestFailure: Sendable, Hashable {
     case slotMoves
     /// It did not run: the process has no file for the link that it needs.
     case outOfFiles
+    /// It did not run: its client had closed its sending side while it waited, and may have given up.
+    case dropped
 
     public static let lackOfFiles = "the proxy has reached its limit of open files (ulimit -n, LimitNOFILE)"
 
@@ -26,6 +28,7 @@ public enum RequestFailure: Sendable, Hashable {
             case .masterLoading: "NOMASTER the master is loading its data"
             case .slotMoves: "NOMASTER the slot of these keys is still moving to another master"
             case .outOfFiles: "NOMASTER \(Self.lackOfFiles)"
+            case .dropped: "NOMASTER the client closed its sending side while the command waited, so it was dropped"
             }
         return Array("-\(cause); the command \(self == .unknown ? "may have been" : "was not") executed\r\n".utf8)
     }

@@ -190,6 +190,9 @@ public struct ClientSession: ~Copyable {
         return exchange(&begunRecord().partial, with: other)
     }
 
+    /// Returns what counts the requests of the client's input, once none of them will run.
+    public func unansweredRequests() -> UnansweredRequests { UnansweredRequests(limits: rules.limits, within: record?.partial) }
+
     // MARK: The shared link and the router
 
     /// Notes that `count` requests were sent there.

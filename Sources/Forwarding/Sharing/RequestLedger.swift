@@ -205,6 +205,16 @@ public struct RequestLedger: ~Copyable {
         return nil
     }
 
+    /// Returns how many replies `owner` awaits. A transaction has one for each command.
+    public func replyCount(of owner: Owner) -> Int {
+        var count: Int = 0
+        for index in 0..<used where ring[(head + index) & mask].owner == owner {
+            let entry = ring[(head + index) & mask]
+            count += entry.transactionReplies > 0 && !entry.awaitsResult ? Int(entry.transactionReplies) : Int(entry.left)
+        }
+        return count
+    }
+
     /// Returns whether `owner` awaits a reply.
     public func awaits(_ owner: Owner) -> Bool {
         for index in 0..<used where ring[(head &+ index) & mask].owner == owner { return true }

@@ -308,6 +308,9 @@ public struct SharedLinkSession: ~Copyable {
         return .replies(count: 0, end: offset, next: bytes.count)
     }
 
+    /// The owner that has got a part of its next reply; nil for none.
+    public var ownerOfBegunReply: RequestLedger.Owner? { partialBytes > 0 && !isPush && disowned == nil ? ledger.next : nil }
+
     /// Whether the next byte begins a reply that its owner is to get.
     private var isAtReply: Bool { disowned == nil && partialBytes == 0 && beginning.isEmpty && framer.isBetweenReplies }
 
@@ -411,7 +414,7 @@ public struct SharedLinkSession: ~Copyable {
     ///   - ageMax: the longest time in flight of a request that may run again, in milliseconds.
     ///   - busyMilliseconds: how long the link has had requests in flight without a break.
     public mutating func ended(unsentBytes: Int, isRerun: Bool = false, now: Int = 0, ageMax: Int = .max, busyMilliseconds: Int = 0) -> [Returned] {
-        let replyOwner = partialBytes > 0 && !isPush && disowned == nil ? ledger.next : nil
+        let replyOwner = ownerOfBegunReply
         var all = (disowned?.requests ?? []).map { [kinds] owner, requests in
             let resumed = requests.map { returned -> ReturnedRequest in
                 guard case .resend(let request) = returned else { return returned }

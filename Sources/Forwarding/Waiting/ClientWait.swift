@@ -48,13 +48,22 @@ public enum ClientWait: CaseIterable, Sendable {
         public init() {}
     }
 
-    /// What the end of a client's input means. That is decided when the end shows, and only a dropped write changes it.
+    /// What the end of a client's input means.
+    ///
+    ///     unseen ──the end comes before the client has waited──▶ awaitsReplies ──a write is dropped──┐
+    ///        └──it comes in a stall──▶ doubted ──the client still reads──▲                           ▼
+    ///                                     └──it has gone, or nothing shows that it reads──────────▶ gaveUp
     public enum Ending: UInt8, Sendable {
         case unseen
-        /// The end has come right behind the requests, as from `printf … | nc`. They all run.
+        /// The client still reads, as in `printf … | nc`. All its requests run.
         case awaitsReplies
+        /// The client may have run into its timeout. Its unsent requests wait until a reply shows whether it still reads.
+        case doubted
         /// The client has run into its timeout, or one of its writes was dropped. What is sent from now on could overwrite its next writes.
         case gaveUp
+
+        /// Whether no further request may be sent.
+        @inlinable public var stopsRequests: Bool { self == .doubted || self == .gaveUp }
     }
 
     public enum Verdict: Equatable, Sendable {
@@ -101,7 +110,7 @@ public enum ClientWait: CaseIterable, Sendable {
         // An unread end may have arrived right after the last review.
         let unnoticedMilliseconds: Int = max(endAge(), peer.input == .endsUnread ? reviewMilliseconds : 0)
         guard peer.silentMilliseconds - unnoticedMilliseconds > graceMilliseconds else { return .awaitsReplies }
-        return [.inFlight, .redirected].contains(wait()) ? .gaveUp : .awaitsReplies
+        return [.inFlight, .redirected].contains(wait()) ? .doubted : .awaitsReplies
     }
 
     /// - Parameter wait: evaluated only if it matters, which is rare.

@@ -48,6 +48,9 @@ public enum CloseReason: String, Error, CaseIterable, Sendable {
             }
     }
 
+    /// Whether the client may take the end for the usual one after its last reply. Each unanswered request then gets an error.
+    public var needsErrors: Bool { self == .leftInHold || self == .halfClosed }
+
     /// Returns the setting that decides about this end; nil if there is none.
     public func setting(isHTTP: Bool) -> String? {
         switch self {

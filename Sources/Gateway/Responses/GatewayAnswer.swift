@@ -206,6 +206,9 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     /// 503: nothing was sent to Redis, so the request may be repeated.
     public static let masterUnavailable = GatewayAnswer(
         status: 503, message: "there is no master at the moment; the command was not run", fields: "Retry-After: 1\r\n")
+    public static let dropped = GatewayAnswer(
+        status: 503, message: "the client closed its sending side while the command waited, so it was dropped; the command was not run",
+        fields: "Retry-After: 1\r\n")
     public static let outOfFiles = GatewayAnswer(
         status: 503, message: "the proxy has reached its limit of open files (ulimit -n, LimitNOFILE); the command was not run",
         fields: "Retry-After: 1\r\n")

@@ -56,6 +56,9 @@ public final class GatewayBatch {
     /// Whether a command has been taken. A transaction is taken whole, and never begun.
     public var hasBegun: Bool { place > 0 }
 
+    /// The number of commands that have not been taken.
+    public var remainingCount: Int { ends.count - place }
+
     /// The next part; nil after the last.
     public var next: Part? { part(place) }
 

@@ -24,6 +24,9 @@ extension MetricsPage {
                 CloseReason.allCases.map { ([("listener", front.name), ("reason", $0.rawValue)], counters.closes(front, reason: $0.rawValue)) }
             })
         page.add(
+            "mastergate_commands_dropped_total", .counter, "Commands that did not run because their connection ended, by the reason for that end.",
+            CloseReason.allCases.map { ([("reason", $0.rawValue)], counters.droppedCommands[$0.rawValue] ?? 0) })
+        page.add(
             "mastergate_acl_denied_total", .counter, "Connections and requests refused, by reason.",
             AdmissionCounts.Reason.allCases.flatMap { reason in
                 Front.allCases.map { ([("reason", "\(reason.name)_\($0.name)")], admissions.count($0, reason)) }

@@ -275,6 +275,8 @@ final class Worker {
     func stop() {
         acceptor = nil
         for pool in context.pools { pool.fence(isEnd: true) }
+        for client in clients { client.cut() }
+        context.flushDrops()
         context.stopSideThread()
         loop.stop()
     }
@@ -417,6 +419,7 @@ final class Worker {
         let now = loop.nowMilliseconds
         context.sweepMemory()
         context.notices.timePassed(now: now)
+        context.sweepDrops(now: now)
         context.newcomers.timePassed(now: now)
         context.traffic.timePassed(now: now)
         for pool in context.pools { pool.sweep(now: now) }

@@ -254,6 +254,18 @@ public struct Dispatcher {
         EvictedRequests(links: [ownLink, isDedicated ? link?.link : nil].compactMap { $0 }, context.routers[owner])
     }
 
+    /// Returns the verdicts on the client's `count` requests in flight, if it gives up its link and its router now.
+    public func verdictsIfLeft(count: Int, of owner: RequestLedger.Owner, in context: LoopContext) -> [ReturnedRequest] {
+        let last: [ReturnedRequest] = link == nil && count > 0 ? context.routers[owner]?.verdictsIfClosed.suffix(count) ?? [] : []
+        return Array(repeating: .unknown, count: count - last.count) + last
+    }
+
+    /// Returns false if the client has got a part of its next reply from its link or its router, or if a fault withholds that reply.
+    public func mayReplaceNextReply(of owner: RequestLedger.Owner, in context: LoopContext) -> Bool {
+        if let router = context.routers[owner], router.hasBegunReply || router.withholdsNextReply { return false }
+        return link?.session.ownerOfBegunReply != owner
+    }
+
     /// Follows a reload that has given the client's service another pool or other routes. What is in flight is answered where it is.
     public mutating func follow(_ move: ServiceMove, _ waiter: any MasterWaiter) {
         link?.recall(from: move.formerMap, to: move.pool.group.map)
@@ -307,13 +319,11 @@ public struct Dispatcher {
             || pool.awaited.recovery.isOverdue(afterMilliseconds: waitingSince.milliseconds(until: now))
     }
 
-    /// Notes what the end of the client's input means. Nothing more is sent for a client that has given up.
+    /// Notes what the end of the client's input means.
     public mutating func inputEnded(as ending: ClientWait.Ending, of owner: RequestLedger.Owner, at pool: UpstreamPool) {
-        assert(self.ending == .unseen || ending == .gaveUp, "Cannot take back that a client has given up")
+        assert(self.ending != .gaveUp || ending == .gaveUp, "Cannot take back that a client has given up")
         self.ending = ending
-        if ending == .gaveUp {
-            pool.context.routers[owner]?.links.isStopped = true
-        }
+        pool.context.routers[owner]?.inputEnded(as: ending)
     }
 
     // MARK: Replies, and requests without one

@@ -28,6 +28,7 @@ public final class RetryQueue {
     public init() {}
 
     public var isEmpty: Bool { verdicts.isEmpty }
+    public var all: [ReturnedRequest] { Array(verdicts.all) }
     /// Whether it has nothing to remember.
     public var isOver: Bool { isEmpty && !wasCutShort }
 

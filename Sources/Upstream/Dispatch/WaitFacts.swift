@@ -19,7 +19,7 @@ extension Dispatcher {
             return link.heldBackBytes > 0 && !link.isHalfClosed || isPausedAtServer || awaitsReplicas
         }
         var facts = ClientWait.Facts()
-        facts.hasUnanswered = wait != .none && hasBacklog
+        facts.hasUnanswered = (wait != .none || ending == .doubted) && hasBacklog
         if hasBacklog {
             let server = pool.awaited
             let isLate = silentMilliseconds > server.pace.graceMilliseconds
@@ -41,6 +41,11 @@ extension Dispatcher {
         facts.isBlocked = router.isBlocking
         facts.isListening = router.isListening
         return facts
+    }
+
+    /// Returns whether the client's link or router will bring a reply, even if nothing more is sent.
+    public func isReplyDue(to owner: RequestLedger.Owner, in context: LoopContext, inFlight: Int) -> Bool {
+        inFlight > 0 && (link != nil || context.routers[owner]?.owesReply ?? false)
     }
 
     /// Returns whether links go on reading the replies of a client that has `unreadBytes` waiting.
@@ -68,6 +73,36 @@ extension Dispatcher {
             link.link?.halfClose()
         }
         pool.context.routers[owner]?.links.halfCloseBlocked()
+    }
+}
+
+extension ClientWait.Ending {
+    /// Returns what the end of a client's input means now. In doubt, the next reply asks the client's kernel.
+    ///
+    /// - Parameters:
+    ///   - mayStillRead: false if the client's protocol has no use for replies after the end.
+    ///   - isReplyDue: whether such a reply will come; like `wait`, evaluated only if it matters.
+    public func reviewed(
+        _ peer: ClientWait.Peer, _ socket: StreamSocket, at pool: UpstreamPool, _ wait: @autoclosure () -> ClientWait,
+        mayStillRead: Bool = true, isReplyDue: @autoclosure () -> Bool
+    ) -> ClientWait.Ending {
+        var ending: ClientWait.Ending = self
+        if ending == .unseen {
+            ending = ClientWait.ending(of: peer, graceMilliseconds: pool.graceMilliseconds, endAge: socket.millisecondsSinceLastPacket, wait())
+            if ending == .doubted {
+                socket.watchDelivery()
+            }
+        }
+        guard ending == .doubted else { return ending }
+        guard mayStillRead else { return .gaveUp }
+        switch socket.delivery {
+        case .pending: return .doubted
+        case .nothingSent where isReplyDue(): return .doubted
+        // Nothing can ask, as while a new client waits for its link. A load ends with its last request, and a timeout comes later.
+        case .nothingSent: return self == .unseen && socket.hasEndedAfterInput(withinMilliseconds: pool.graceMilliseconds) ? .awaitsReplies : .gaveUp
+        case .acknowledged: return .awaitsReplies
+        case .refused: return .gaveUp
+        }
     }
 }
 

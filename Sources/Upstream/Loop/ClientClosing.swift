@@ -11,6 +11,8 @@ package struct ClientClosing {
         /// The same, and what the client still sends is read for a moment, so that no reset destroys that output.
         case lingering
         case aborting
+        /// The caller closes the socket, after the errors that it still has to send.
+        case deferred
     }
 
     private static let nameLengthMax: Int = 64
@@ -43,6 +45,7 @@ package struct ClientClosing {
         log(client, socket, name: name, in: context)
         let stallMilliseconds = client.front.map { context.stallMilliseconds(on: $0) }
         release()
+        guard manner != .deferred else { return }
         // A client that has read nothing for the whole timeout gets no second one.
         if manner == .aborting || reason == .idleTimeout && manner == .finishing && socket.unsentBytes > 0 {
             // A stream of HTTP/2 may be in the middle of writing its output.

@@ -15,6 +15,8 @@ package protocol FrontConnection: SharedLinkUser {
     func sweep(now: Int)
     /// Closes once nothing is in flight.
     func drain()
+    /// Closes at once, because the process ends.
+    func cut()
     /// Commands in flight to a master that gets no more at the moment, except for blocking ones.
     var inFlightWhileHeld: Int { get }
     /// The same for other pools than its own, which it reaches by routes.
@@ -58,6 +60,7 @@ extension FrontConnection {
     public var bufferedBytes: Int { 0 }
     public var userName: String { "" }
     public func drain() {}
+    public func cut() {}
     public func follow(_ move: ServiceMove) {}
     public func gatewayRulesChanged() {}
     package var carrier: RequestLedger.Owner? { nil }

@@ -102,6 +102,7 @@ public final class LoopContext {
     public let run = RequestRun()
     var postponed = PostponedWork()
     public var notices: LoopNotices
+    var drops = DropLog()
     private var sideThread: LoopThread<SideThread>?
 
     package init(

@@ -119,12 +119,23 @@ public final class Router: MasterWaiter {
         guard session.holdsRequests || lookup.isWaiting || streamed?.needsRetry ?? false else { return false }
         guard pool.hasRoute else { return true }
         guard context.loop.nowMilliseconds - max(busySince, progress.since) > pool.pace.graceMilliseconds else { return false }
+        guard links.ending != .doubted else { return awaitsAbsentMaster }
         let awaitsHandshake = pool.pace.isAwaited && group.servers.allSatisfy(\.isServing)
         return awaitsAbsentMaster || !awaitsHandshake && links.busyLinks.isEmpty
     }
     /// Whether requests that no link has taken yet may be more than reads.
     public var hasBacklogWithWrites: Bool {
         backlogBytes > 0 && !(isBlocking && session.unansweredCount == 1) && (links.mayWrite || !postponed.isEmpty)
+    }
+    /// Whether a reply will come although nothing more is sent.
+    var owesReply: Bool { !links.busyLinks.isEmpty || output.hasUndelivered }
+    /// Whether the client has got a part of its next reply, or will get one.
+    var hasBegunReply: Bool { output.hasBegunReply }
+    /// The verdicts on the client's last requests if it is closed now.
+    var verdictsIfClosed: [ReturnedRequest] {
+        let taken: [ReturnedRequest] = session.verdictsIfStopped
+        // A request that the session has given no place would shift the others.
+        return (taken.count == output.awaitedCount ? taken : []) + Array(repeating: .notExecuted, count: postponed.count)
     }
     /// Whether the client has had all replies that it will ever get.
     var withholdsNextReply: Bool { withheldPlace == session.nextAnsweredPlace }
@@ -443,6 +454,13 @@ public final class Router: MasterWaiter {
             postponed.dropFirst()
         }
         sent()
+    }
+
+    /// Notes what the end of the client's input means. The time of a doubt is no wait for a master.
+    func inputEnded(as ending: ClientWait.Ending) {
+        if exchange(&links.ending, with: ending) == .doubted, ending == .awaitsReplies {
+            progress.since = context.loop.nowMilliseconds
+        }
     }
 
     /// Nothing that was held runs for a client that has left. Returns whether that is the case.

@@ -49,8 +49,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     private var sharesScripts = false
     /// Whether anything but reads was submitted since the router was idle.
     var mayWrite = false
-    /// Whether the client has given up, so that no link takes another request.
-    var isStopped: Bool = false
+    /// What the end of the client's input means.
+    var ending: ClientWait.Ending = .unseen
     /// The own links on which a command has set state that cannot be restored.
     private var irreplaceable: [SharedLink] = []
     /// The server for which the last link was wanted.
@@ -254,7 +254,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     // MARK: ClusterLinks
 
     func canSend(to node: ClusterMap.Node) -> Bool {
-        guard pool.hasRoute, !isStopped, irreplaceable.isEmpty || !hasLostUnknownState() else { return false }
+        guard pool.hasRoute, !ending.stopsRequests, irreplaceable.isEmpty || !hasLostUnknownState() else { return false }
         if let cluster = session.map.hasClusters ? server(node)?.clusterPool : nil, !cluster.hasRoute { return false }
         if sharesScripts, !usesOwn, !mayShareScripts(at: node) { useOwn(leavingTraces: false) }
         guard let index = index(of: node), !entries[index].isOutdated else { return relink(node) }

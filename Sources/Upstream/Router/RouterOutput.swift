@@ -91,6 +91,9 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
 
     var byteCount: Int { bytes.count }
     var isIdle: Bool { awaited.isEmpty && events.isEmpty }
+    var awaitedCount: Int { awaited.count }
+    var hasUndelivered: Bool { !events.isEmpty }
+    var hasBegunReply: Bool { marker != nil }
     var awaitsBlockingCommand: Bool { blockingCount > 0 }
 
     /// Notes the next request.

@@ -101,7 +101,7 @@ final class ConfirmedLink: TurnEndWorker {
         conditions.lacksReplicasSince = pool.writesHeldSince
         conditions.marker = { [self] in nextMarker(database: $0) }
         conditions.markerTag = confirmation.protection.markerTag ?? ""
-        if isLongAgo(blockedSince) { conditions.dropsWrite = { link.owner?.dropsWrite(ofLast: $0) == true } }
+        if isLongAgo(blockedSince) { conditions.dropsWrite = { [self] in dropsWrite(ofLast: $0) } }
         journal.send(to: &output, conditions)
         blockedSince = journal.isBlocked ? blockedSince ?? now : nil
         if !output.isEmpty { output.withUnsafeBytes { socket.send($0) } }
@@ -110,6 +110,12 @@ final class ConfirmedLink: TurnEndWorker {
         noteWaiting()
         guard !journal.isBlocked, exchange(&reportsWhenSent, with: false) else { return }
         if socket.unsentBytes > 0 { socket.reportWhenSent() } else { link.streamDrained(socket) }
+    }
+
+    private func dropsWrite(ofLast byteCount: Int) -> Bool {
+        guard link?.owner?.dropsWrite(ofLast: byteCount) ?? false else { return false }
+        pool.context.noteDropped(1, .leftInHold)
+        return true
     }
 
     private func nextMarker(database: Int) -> Marker? {

@@ -1,4 +1,5 @@
 import Bytes
+import EventLoop
 import TestSupport
 
 /// One end of a TCP connection. Bytes arrive in order, split anywhere, and wait for the end of a partition.
@@ -49,6 +50,11 @@ final class WireEnd {
     }
 
     func close() { finish(with: .end) }
+
+    var delivery: Delivery {
+        guard unsent.isEmpty else { return .pending }
+        return peer?.isClosed ?? true ? .refused : .acknowledged
+    }
 
     /// Closes with RST: what has not been delivered is dropped.
     func abort() {

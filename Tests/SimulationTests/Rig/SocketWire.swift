@@ -49,6 +49,8 @@ final class SocketWire: StreamCarrier {
 
     func carriedClosed() { end?.close() }
 
+    var delivery: Delivery { end?.delivery ?? .refused }
+
     private func read() {
         guard let socket, let end else { return }
         if socket.phase == .connecting { socket.opened() }
