@@ -15,6 +15,7 @@ import contextlib
 import json
 import platform
 import re
+import resource
 import socket
 import subprocess
 import sys
@@ -27,6 +28,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "Library"))
 
 import backends
 import turns
+from clients import RESPClient, encoded
 from programs import free_port
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -35,6 +37,9 @@ HOST = "127.0.0.1"
 CLIENTS = 50
 RISE_MAX = 1.05
 PATIENCE_SECONDS = 120
+WARMING_ROUNDS = 30
+PASSWORD = "worker-secret"
+POP = "*3\r\n$5\r\nBLPOP\r\n$4\r\njobs\r\n$1\r\n0\r\n"
 # The symbols of the functions with which paced work begins. Their closures must not match, or the closures' work would be taken off twice.
 PACED = (r".*6TickerC14becameReadableyyF", r".*10takeSample.*OwnerVtF", r".*15noteLateReplies[^y]*yyF")
 
@@ -45,6 +50,10 @@ class Load(NamedTuple):
     depth: int
     # Each reply contains it once.
     mark: str = turns.VALUE
+    # Whether Redis has a password that only the clients know, and each client has a name.
+    is_named: bool = False
+    # So many other workers have blocked once, and have left their links idle.
+    idle_links: int = 0
 
     @property
     def rounds(self) -> int:
@@ -58,7 +67,13 @@ LOADS = {
     "hpipe": Load("single", turns.HTTP_GET, 16),
     "cluster_p16": Load("cluster", turns.GET, 16),
     "mirror_p16": Load("mirror", turns.SET, 16, "+OK"),
+    "pop": Load("single", POP, 1),
+    "pop_idle": Load("single", POP, 1, idle_links=2000),
+    "named": Load("single", POP, 1, is_named=True),
+    "named_idle": Load("single", POP, 1, is_named=True, idle_links=2000),
 }
+# A row, the row that it is compared with, and the largest ratio.
+RATIOS = [("named", "pop", 1.3), ("pop_idle", "pop", 1.1), ("named_idle", "named", 1.1)]
 
 
 class Profile:
@@ -120,6 +135,35 @@ def start_servers(stack: contextlib.ExitStack, folder: str, topology: str) -> di
     return {"pools": pools, "routes": [{"pool": "main", "mirrors": [{"pool": "shadow"}]}]}
 
 
+def prepare_queue(stack: contextlib.ExitStack, address: str, load: Load) -> RESPClient:
+    """Returns a direct client of the server, which now has a job for every pop."""
+    direct = stack.enter_context(contextlib.closing(RESPClient(int(address.rpartition(":")[2]))))
+    direct.must("RPUSH", "jobs", *[turns.VALUE] * (CLIENTS * (WARMING_ROUNDS + load.rounds)))
+    if load.is_named:
+        direct.must("CONFIG", "SET", "requirepass", PASSWORD)
+    return direct
+
+
+def greet(client: socket.socket, *command: str) -> None:
+    client.sendall(encoded([command]))
+    if (reply := client.recv(1 << 16)) != b"+OK\r\n":
+        raise SystemExit(f"{command[0]} has failed: {reply[:200]!r}")
+
+
+def leave_idle_links(workers: list[socket.socket], direct: RESPClient) -> None:
+    for worker in workers:
+        worker.sendall(b"BLPOP other 0\r\n")
+    for _ in range(10 * PATIENCE_SECONDS):
+        if f"blocked_clients:{len(workers)}\r" in direct.must("INFO", "clients"):
+            break
+        time.sleep(0.1)
+    else:
+        raise SystemExit(f"the {len(workers)} other workers do not all block")
+    direct.must("RPUSH", "other", *["job"] * len(workers))
+    for worker in workers:
+        worker.recv(1 << 16)
+
+
 def connect(port: int, process: subprocess.Popen[bytes], log: Path) -> socket.socket:
     for _ in range(10 * PATIENCE_SECONDS):
         if process.poll() is not None:
@@ -148,7 +192,9 @@ def profile(program: Path, load: Load) -> Profile:
     with contextlib.ExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory())
         settings = Path(folder, "mastergate.yaml")
-        settings.write_text(json.dumps(start_servers(stack, folder, load.topology)))
+        source = start_servers(stack, folder, load.topology)
+        direct = prepare_queue(stack, str(source["upstream"]), load) if load.request == POP else None
+        settings.write_text(json.dumps(source | ({"redis.idle_link_timeout": "1h"} if load.idle_links else {})))
         port = free_port()
         front = "http" if load.request == turns.HTTP_GET else "listen"
         ports = {"listen": "off", "http": "off", "admin": "off", front: f"{HOST}:{port}"}
@@ -160,8 +206,16 @@ def profile(program: Path, load: Load) -> Profile:
         log = Path(folder, "log")
         process = stack.enter_context(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=stack.enter_context(log.open("w"))))
         stack.callback(process.kill)
-        clients = [stack.enter_context(connect(port, process, log)) for _ in range(CLIENTS)]
-        send(clients, load, 30)
+        everyone = [stack.enter_context(connect(port, process, log)) for _ in range(CLIENTS + load.idle_links)]
+        clients, others = everyone[:CLIENTS], everyone[CLIENTS:]
+        if load.is_named:
+            for client in everyone:
+                greet(client, "AUTH", PASSWORD)
+            for client in clients:
+                greet(client, "CLIENT", "SETNAME", "worker")
+        if direct and others:
+            leave_idle_links(others, direct)
+        send(clients, load, WARMING_ROUNDS)
         subprocess.run(["callgrind_control", "--zero", str(process.pid)], capture_output=True, check=True)
         send(clients, load, load.rounds)
         subprocess.run(["callgrind_control", "--dump", str(process.pid)], capture_output=True, check=True)
@@ -185,12 +239,16 @@ def main() -> int:
     check_paced(options.program)
     record = json.loads(RECORD.read_text())
     counts = record.setdefault(platform.machine(), {})
+    # Under valgrind, the program cannot raise its own limit.
+    files_max = min(resource.getrlimit(resource.RLIMIT_NOFILE)[1], 20_000)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     faults = []
+    measured: dict[str, int] = {}
     for name in options.only:
         load = LOADS[name]
         requests = CLIENTS * load.rounds * load.depth
         found = profile(options.program, load)
-        count = round((found.own.total() - found.paced) / requests)
+        count = measured[name] = round((found.own.total() - found.paced) / requests)
         print(f"{name:12} {count:6} instructions, recorded {counts.get(name, 'none')}; paced work {found.paced / requests:.0f}", flush=True)
         if options.top:
             print_costliest(found, options.top, requests)
@@ -200,6 +258,9 @@ def main() -> int:
             faults.append(f"{name} has no count for {platform.machine()}")
         elif count > RISE_MAX * counts[name]:
             faults.append(f"{name} has risen by {100 * (count / counts[name] - 1):.0f} %")
+    for name, base, ratio_max in RATIOS:
+        if name in measured and base in measured and measured[name] > ratio_max * measured[base]:
+            faults.append(f"{name} costs {measured[name] / measured[base]:.2f} times as much as {base}, and may cost {ratio_max} times")
     if options.record:
         RECORD.write_text(json.dumps(record, indent=2) + "\n")
     if faults:
