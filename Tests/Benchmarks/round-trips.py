@@ -30,7 +30,7 @@ ROOT = Path(__file__).resolve().parents[2]
 RUNS = 3
 FAILED = "fails"
 DIRECT = Topology("direct", OneServer)
-MAIN_TOPOLOGIES = [topology for topology in TOPOLOGIES if "*" in topology.promises]
+MAIN_TOPOLOGIES = [topology for topology in TOPOLOGIES if "*" in topology.promises and not topology.logins]
 COLUMNS = {topology.name: topology for topology in [*MAIN_TOPOLOGIES, Topology("confirmed", Layout, {"writes.confirm": "replicas"})]}
 ROWS: dict[str, Workload] = {
     "one `GET`": workloads.one_read,

@@ -11,7 +11,7 @@ from servers import Sentinel, Server, await_meeting
 from shards import ClusterShard, form_cluster
 from topologies import TOPOLOGIES, Layout, OneServer
 
-NAMES = [topology.name for topology in TOPOLOGIES if topology.name != "fleet"]
+NAMES = [topology.name for topology in TOPOLOGIES if topology.name != "fleet" and not topology.logins]
 WORKSPACES: list[Workspace] = []
 shared_ports = functools.cache(Ports)
 

@@ -91,6 +91,12 @@ class RESPClient(Client):
     def close(self):
         self.socket.close()
 
+    def logged_in(self, login):
+        """Returns the client, after its AUTH if there is a login."""
+        if login:
+            self.must("AUTH", *login)
+        return self
+
     def select(self, database):
         self.must("SELECT", database)
 

@@ -2,6 +2,7 @@
 
 import contextlib
 import http.client
+import itertools
 import json
 import os
 import signal
@@ -35,7 +36,9 @@ OPEN_FILES = "open files"
 
 
 class Gate:
-    def __init__(self, workspace, program, settings):
+    def __init__(self, workspace, program, settings, logins=()):
+        # What its Redis clients send with AUTH, in turn.
+        self.logins = itertools.cycle(logins or [None])
         self.resp_port, self.http_port, self.admin_port = workspace.port(), workspace.port(), workspace.port()
         settings = dict(settings)
         launcher = ["prlimit", f"--nofile={settings.pop(OPEN_FILES)}"] if OPEN_FILES in settings else []
@@ -52,6 +55,14 @@ class Gate:
 
     def await_ready(self):
         wait_until(lambda: self.status_of(self.admin_port, "GET", "/readyz") == 200, "Mastergate is ready")
+
+    def client(self):
+        """A new client of the Redis port, which has logged in if only clients can."""
+        return RESPClient(self.resp_port).logged_in(next(self.logins))
+
+    def keep_one_login(self):
+        """Makes all further clients the same user. Different users never share a link."""
+        self.logins = itertools.repeat(next(self.logins))
 
     def rewrite(self, changes):
         self.settings = {name: value for name, value in (self.settings | changes).items() if value is not None}

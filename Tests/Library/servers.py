@@ -20,6 +20,9 @@ RIGHTS = {WRITER: "+@all", SETTER: "+set +wait", READER: "+@read +@connection +@
 RIGHTS[INCURIOUS] = "+@all -command"
 LISTENER = ("listener", "listener-secret")
 RIGHTS[LISTENER] = "+@all resetchannels &*allowed*"
+# The users of a topology in which each client is an ACL user.
+APPLICATIONS = tuple((f"application{number}", f"application{number}-secret") for number in range(3))
+RIGHTS |= dict.fromkeys(APPLICATIONS, "+@all")
 
 
 @functools.cache

@@ -3,6 +3,8 @@
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 
+from clients import HTTP
+from servers import APPLICATIONS, PASSWORD
 from shards import ClusterShard, SentinelShard, Shard, form_cluster
 
 
@@ -171,20 +173,39 @@ class Topology:
     settings: dict = field(default_factory=dict)
     # Patterns for "file.promise", both without "test_". A variant of another topology takes only the promises in which it may differ.
     promises: tuple = ("*",)
+    # If there are any, Redis has a password that Mastergate does not know. Clients take these logins in turn.
+    logins: tuple = ()
 
-    def takes(self, function):
+    @property
+    def server_options(self):
+        return {"password": PASSWORD} if self.logins else {}
+
+    def takes(self, function, choices):
+        """The choices are a cell's protocol and the values of its variant."""
         name = ".".join(part.removeprefix("test_") for part in (function.__module__, function.__name__))
+        needs_own_login = not HTTP_PORT.isdisjoint(choices) or any(fnmatchcase(name, pattern) for pattern in WITH_OWN_LOGIN)
+        if self.logins and needs_own_login:
+            return False
         return any(fnmatchcase(name, pattern) for pattern in self.promises)
 
 
 TAGGED_PROMISES = ("judge.*", "patterns.*", "restoration.*", "libraries.*", "pipelines.*", "transactions.*", "blocking.*", "*.subscription_is_*")
 TAGGED_PROMISES += ("replica_reads.*", "busy_clients.retried_*")
 
+HTTP_PORT = {HTTP, "http2", "websocket"}
+# The promises that need a login of Mastergate's own. ComingFromHAProxy.md lists what a set-up without one lacks.
+WITH_OWN_LOGIN = ("confirmed_writes.*", "confirmation_rounds.*", "markers.*", "*confirmed*", "client_state.*_of_a_marker", "replica_reads.*")
+WITH_OWN_LOGIN += ("operator.each_server_is_listed_*", "operator.slow_part_of_*")
+# These are about that login itself.
+WITH_OWN_LOGIN += ("tokens.*", "restoration.refused_resubscription_*", "restoration.pattern_is_restored_*", "learned_commands.*_never_guessed")
+
 TOPOLOGIES = [
     Topology("single", OneServer),
     Topology("sentinels", Layout),
     Topology("cluster", Cluster),
     Topology("routes", Routed),
+    Topology("client_password", Layout, logins=((PASSWORD,),)),
+    Topology("client_users", Layout, logins=APPLICATIONS),
     Topology("replica_reads", Layout, {"redis.read_policy": "prefer_replica"}),
     Topology("mirror", Mirrored, {"mirror_buffer": "1mb"}),
     Topology("cache", Layout, {"cache.keys": ["home:*"]}),

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 import pytest
 import servers
-from clients import HTTP, PROTOCOLS, RESP2, RESP3, Error, HTTPClient, NoReply, RESPClient
+from clients import HTTP, PROTOCOLS, RESP2, RESP3, Error, HTTPClient, NoReply
 from gate import Gate
 from network import Network
 from processes import backed_up, wait_until
@@ -21,6 +21,7 @@ from topologies import TOPOLOGIES, Topology
 PADDING = 4000
 # How the reason of a skip begins if the server explains it. CI fails on any other skip.
 SERVER_LACKS = "the server lacks "
+OWN_LOGINS = {"redis.password", "redis.watch_password"}
 
 
 class Broken(Exception):
@@ -84,7 +85,9 @@ def promise(stage, protocols=PROTOCOLS, where=lambda layout: True, without=(), *
         assert inspect.isgeneratorfunction(function) == bool(stage.plot), "a promise yields if and only if its stage has a plot"
         parameters = []
         for topology, protocol, *values in itertools.product(TOPOLOGIES, protocols, *variants.values()):
-            if topology.takes(function) and where(topology.layout) and topology.name not in without:
+            # A stage with a password tests the logins themselves.
+            has_two_passwords = "password" in stage.options and "password" in topology.server_options
+            if topology.takes(function, {protocol, *values}) and where(topology.layout) and topology.name not in without and not has_two_passwords:
                 case = Case(function, stage, topology, protocol, dict(zip(variants, values, strict=True)))
                 # Any worker may take a cell that starts its own servers.
                 marks = [] if has_own_servers(function) else [pytest.mark.xdist_group(case.group)]
@@ -149,7 +152,7 @@ class Cell:
     def sides(self, settings=None, relayed=True, latency_seconds=0):
         """The direct side, and one with a Mastergate of its own."""
         name = f"{self.name}.{len(self.own_sides)}"
-        direct = Side(self.layout, f"{name}.direct", RESP2 if self.protocol == HTTP else self.protocol)
+        direct = Side(self.layout, f"{name}.direct", RESP2 if self.protocol == HTTP else self.protocol, self.scene.topology.logins)
         proxied = ProxiedSide(self.layout, f"{name}.proxied", self.protocol)
         proxied.network.latency_seconds = latency_seconds
         self.own_sides += [direct, proxied]
@@ -171,9 +174,9 @@ class Cell:
         return self.gate(settings, purpose=self.name)
 
     def open(self, gate=None, protocol=None, login=None):
-        """A connection on which nothing has been sent. The login is for HTTP."""
+        """A connection on which nothing has been sent, except for a login that the topology needs. The given login is for HTTP."""
         gate = self.last_gate = gate or self.gate()
-        self.clients.append(HTTPClient(gate.http_port, login) if (protocol or self.protocol) == HTTP else RESPClient(gate.resp_port))
+        self.clients.append(HTTPClient(gate.http_port, login) if (protocol or self.protocol) == HTTP else gate.client())
         return self.clients[-1]
 
     def connect(self, gate=None, protocol=None, login=None):
@@ -207,14 +210,16 @@ class Scene:
         self.gates = {}
         self.sides = []
         self.outcomes = {}
-        self.layout = case.topology.layout(workspace, case.stage.replicas, **case.stage.options)
+        self.layout = case.topology.layout(workspace, case.stage.replicas, **case.topology.server_options | case.stage.options)
         for shard in self.layout.shards:
             shard.settle()
 
     def gate(self, settings, purpose, ready):
         identity = (json.dumps(settings), purpose)
         if identity not in self.gates:
-            self.gates[identity] = Gate(self.workspace, self.program, self.layout.settings() | self.topology.settings | settings)
+            complete = self.layout.settings() | self.topology.settings | settings
+            assert not self.topology.logins or OWN_LOGINS.isdisjoint(complete), "the promise belongs in WITH_OWN_LOGIN"
+            self.gates[identity] = Gate(self.workspace, self.program, complete, self.topology.logins)
             if ready:
                 self.gates[identity].await_ready()
         return self.gates[identity]

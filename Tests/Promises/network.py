@@ -94,12 +94,12 @@ class Network:
 
     @property
     def closed(self):
-        return sum(each.client.is_closing() and not each.is_audit for each in self.connections)
+        return sum(each.client.is_closing() and not each.is_audit and not each.lacks_login for each in self.connections)
 
     @property
     def opened_for_clients(self):
         """Mastergate greets those with HELLO, and not the ones that watch a server."""
-        return sum(b"HELLO" in each.requests[:100] for each in self.connections)
+        return sum(b"HELLO" in each.requests[:100] and not each.lacks_login for each in self.connections)
 
     async def cut(self, server):
         """Ends the connections to that server and the muted ones, and mutes no more."""
@@ -216,6 +216,11 @@ class Connection(asyncio.Protocol):
     def is_audit(self):
         """The watch checks rights on short connections of its own, by the clock and whatever the clients do."""
         return AUDIT.match(self.requests) is not None
+
+    @property
+    def lacks_login(self):
+        """Without a login of its own, Mastergate asks by the clock whether the server still wants one. No client uses such a connection."""
+        return bool(getattr(self.server, "password", None)) and b"AUTH" not in self.requests
 
     def connection_made(self, transport):
         network = self.network

@@ -2,13 +2,15 @@
 
 quick   `make test`. Each promise on one topology, often enough to have each protocol and each value of a variant once.
         A promise that starts servers of its own runs only its first variant, and none if it is `thorough`.
-wide    CI, after `quick`, and without its cells. Each promise once on each of sentinels, cluster and routes, and the judge once on each
-        topology, with protocols and variants in turn. A `thorough` promise runs its first variant.
+wide    CI, after `quick`, and without its cells. Each promise on two topologies that take turns: a cluster, routes, and the two in which
+        only the clients can log in. The judge runs once on each topology. Protocols and variants take turns too, and a `thorough`
+        promise runs its first variant.
 newer   CI, on each newer server. Each promise on shared servers once, and the undisturbed judge once on each topology.
         Of the promises that start servers of their own, those that are `version_dependent`.
 all     `make release-check`. The product of promises, topologies, protocols and variants.
 """
 
+import zlib
 from collections import defaultdict
 from fnmatch import fnmatchcase
 
@@ -17,6 +19,8 @@ from topologies import TOPOLOGIES
 
 # Promises that agree on a topology share its servers and its failovers.
 MAIN = ["sentinels", "cluster", "routes"]
+# Neighbours differ most, and a promise takes two neighbours.
+TAKING_TURNS = ["cluster", "client_password", "routes", "client_users"]
 PREFERRED = [*MAIN, *(topology.name for topology in TOPOLOGIES)]
 # The files whose promises start servers of their own, the slowest first.
 OWN_SERVERS = ["test_rescue", "test_led_failovers", "test_followers", "test_migration*", "test_findings*", "test_observer", "test_cut_over"]
@@ -69,6 +73,14 @@ def in_turn(covers):
     return [cells[turn % len(cells)] for turn, cells in enumerate(covers)]
 
 
+def taking_turns(function, cells):
+    """As many of the cells as there are on a cluster and on routes. The promise's name decides which topologies they have."""
+    turn = zlib.crc32(function.__name__.encode())
+    candidates = [case for case in cells if case.topology.name in TAKING_TURNS]
+    candidates.sort(key=lambda case: (TAKING_TURNS.index(case.topology.name) + turn) % len(TAKING_TURNS))
+    return candidates[: sum(case.topology.name in MAIN for case in candidates)]
+
+
 def quick(function, covers):
     if is_thorough(function):
         return []
@@ -78,7 +90,7 @@ def quick(function, covers):
 def wide(function, covers):
     if has_own_servers(function):
         return covers[0][:1] if is_thorough(function) else []
-    cells = [case for case in in_turn(covers) if is_judge(function) or case.topology.name in MAIN]
+    cells = in_turn(covers) if is_judge(function) else taking_turns(function, in_turn(covers))
     return {covers[0][0], *cells} - set(quick(function, covers))
 
 

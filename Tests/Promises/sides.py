@@ -1,6 +1,7 @@
 """The two ways to the same servers: a direct connection, and Mastergate."""
 
 import functools
+import itertools
 import time
 from dataclasses import dataclass
 
@@ -21,7 +22,8 @@ class Cost:
 class Side:
     """Direct clients of the home master, with keys and a network of their own."""
 
-    def __init__(self, layout, name, protocol=RESP2):
+    def __init__(self, layout, name, protocol=RESP2, logins=()):
+        self.logins = itertools.cycle(logins or [None])
         self.layout = layout
         self.name = name
         self.protocol = protocol
@@ -39,10 +41,10 @@ class Side:
         self.layout.home.settle()
 
     def new_client(self, login, shard):
-        return RESPClient(self.network.port_of(shard.master))
+        return RESPClient(self.network.port_of(shard.master)).logged_in(next(self.logins))
 
     def open(self, login=None, shard=None):
-        """A connection on which nothing has been sent. The login is for HTTP."""
+        """A connection on which nothing has been sent, except for a login that the topology needs. The given login is for HTTP."""
         self.clients.append(self.new_client(login, shard or self.layout.home))
         return self.clients[-1]
 
@@ -103,4 +105,4 @@ class ProxiedSide(Side):
         super().store(name, self.layout.stored_name(key), *rest)
 
     def new_client(self, login, shard):
-        return HTTPClient(self.gate.http_port, login) if self.protocol == HTTP else RESPClient(self.gate.resp_port)
+        return HTTPClient(self.gate.http_port, login) if self.protocol == HTTP else self.gate.client()

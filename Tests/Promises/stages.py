@@ -19,7 +19,8 @@ class Moment(enum.Enum):
     KILLED = "the master's process has ended"
     DEAD = "the master is dead, and Mastergate has seen its connections end"
     REPLACED = "there is a new master, with a replica"
-    CONNECTED = "the master is about to close its connections"
+    CONNECTED = "the master is about to close its connections, or to be moved"
+    MOVED = "the first replica is the master, and the former master still runs as one"
     LINKS_LOST = "the master has closed its connections"
     BUSY = "the master runs a script that does not end"
     IDLE = "the script has ended"
@@ -45,6 +46,14 @@ def crash(scene):
     for shard in layout.victims:
         shard.await_master()
     yield Moment.REPLACED
+
+
+def fail_over_by_sentinel(scene):
+    home = scene.layout.home
+    yield Moment.CONNECTED
+    home.replace_master()
+    wait_until(lambda: home.sentinel.names(home.replicas[0]), "the sentinel names the new master")
+    yield Moment.MOVED
 
 
 def lose_links(scene):
@@ -96,6 +105,7 @@ CONFIRMED = Stage("confirmed", replicas=2)
 CONFIRMED_CRASH = Stage("confirmed", crash, replicas=2)
 # A steady client sends for as long as the master is dead, so its backlog must not depend on the time that other cells take.
 STEADY_CRASH = Stage("steady", crash, replicas=2)
+SENTINEL_FAILOVER = Stage("sentinel_failover", fail_over_by_sentinel)
 # The cells of each replace the master in their own way.
 HANDOVER, FAILBACK, EMPTY_RESTART, STRICT_MASTER = (Stage(cast, replicas=2) for cast in ("handover", "failback", "empty_restart", "strict_master"))
 # The cells of these two empty the servers.
@@ -137,4 +147,5 @@ STALLED = Stage("conditions", conditions.stall)
 # The slowest come first, so that the workers finish together.
 STAGES = [RESCUE, FOLLOWERS, DISTURBED, EVERY_DAY, RELOADED, FAR, SLOW, VERY_SLOW, SLOW_TO_CONNECT, GAP, STALLED]
 STAGES += [CRASH, CONFIRMED, CONFIRMED_CRASH, MOVING, HANDOVER, FAILBACK, THERE_AND_BACK, EMPTY_RESTART, MOVED_RESTART, STRICT_MASTER, DURABLE]
+STAGES += [SENTINEL_FAILOVER]
 STAGES += [STEADY_CRASH, LAGGING, HALTED, JUDGED, MARKERS, CALM, LOST_LINKS, ENDLESS_SCRIPT, SMALL_VALUES, LOCKED, RENAMED, WITHOUT_HELLO]

@@ -109,7 +109,7 @@ class HTTP2Client(FramedClient):
 
 
 def subscriber(gate):
-    client = RESPClient(gate.resp_port)
+    client = gate.client()
     client.must("HELLO", 3)
     client.send("SUBSCRIBE", "steady")
     client.message()
@@ -117,7 +117,7 @@ def subscriber(gate):
 
 
 WAYS = {
-    "resp": lambda gate: RESPClient(gate.resp_port),
+    "resp": lambda gate: gate.client(),
     "subscriber": subscriber,
     "websocket": lambda gate: WebSocketClient(gate.http_port),
     "http2": lambda gate: HTTP2Client(gate.http_port),

@@ -5,8 +5,8 @@ import time
 from clients import CLOSED, HTTP, RESP2, verdict
 from matrix import expect, expect_equal, promise
 from processes import eventually, wait_until
-from stages import CALM, CRASH, LOST_LINKS, Moment
-from topologies import OneServer
+from stages import CALM, CRASH, LOST_LINKS, SENTINEL_FAILOVER, Moment
+from topologies import Layout, OneServer
 
 # In seconds.
 HOLD = 3
@@ -33,6 +33,33 @@ def test_blocked_pop_follows_the_setting(cell, setting):
         expect(verdict(reply) == "UNKNOWN", f"BLPOP: {reply}")
         expect_equal(client.call("RPUSH", cell.key(), "job"), 1, "RPUSH")
         expect_equal(client.call("LLEN", cell.key()), 1, "the jobs that nobody has taken")
+
+
+@promise(SENTINEL_FAILOVER, [RESP2], where=lambda layout: layout is Layout, without=["replica_reads", "cache"])
+def test_blocked_pop_follows_a_master_that_is_moved(cell):
+    workers = [cell.connect() for _ in range(3)]
+    for worker in workers:
+        block(cell, worker, "BLPOP", cell.key(), 0)
+    yield Moment.CONNECTED
+    yield Moment.MOVED
+    # The sentinel has closed the connections to the new master.
+    cell.clients.append(cell.home.replicas[0].connect())
+    cell.clients[-1].must("RPUSH", cell.key(), *["job"] * len(workers))
+    expect_equal([worker.receive() for worker in workers], [[cell.key(), "job"]] * len(workers), "BLPOP")
+
+
+@promise(CALM, [RESP2], without=["cache"], room=["for its name", "for no name"])
+def test_named_worker_opens_no_connection_for_a_pop(cell, room):
+    worker = cell.connect(cell.relayed_gate({"redis.warm_links": 0} | ({"redis.named_links": 0} if room == "for no name" else {})))
+    worker.must("CLIENT", "SETNAME", "worker")
+    worker.must("RPUSH", cell.key(), *range(31))
+    worker.must("BLPOP", cell.key(), 0)
+    before = cell.relays.opened_for_clients
+    for _ in range(30):
+        worker.must("BLPOP", cell.key(), 0)
+    opened = cell.relays.opened_for_clients - before
+    expect(opened < 3, f"30 pops have opened {opened} connections")
+    expect_equal(worker.call("CLIENT", "GETNAME"), "worker", "the name")
 
 
 def expect_entry(cell, client):

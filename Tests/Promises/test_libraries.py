@@ -1,6 +1,6 @@
 """What client libraries send on each new connection, and the errors that they hide."""
 
-from clients import HTTP, RESP, RESP2, is_error
+from clients import HTTP, RESP, RESP2, RESPClient, is_error
 from matrix import expect, expect_equal, needs_version, promise
 from processes import eventually
 from servers import WRITER
@@ -18,6 +18,16 @@ GREETINGS = {
     "node-redis 6.2.1": [[HELLO, ["READONLY"], VERSION, NAME, MAINTENANCE]],
     "valkey-swift": [[HELLO, NAME, VERSION, ["READONLY"], ["CLIENT", "CAPA", "redirect"]]],
 }
+
+
+def with_login(pipelines, login):
+    """A library that greets with HELLO logs in by that command."""
+    if not login:
+        return pipelines
+    (first, *rest), *others = pipelines
+    if first[0].upper() != "HELLO":
+        return [[["AUTH", *login]], *pipelines]
+    return [[[*first, "AUTH", *("default", *login)[-2:]], *rest], *others]
 
 
 def named_client(cell, gate=None):
@@ -49,8 +59,8 @@ def test_greetings_cost_no_connections(cell):
     gate = cell.relayed_gate({"redis.warm_links": 0})
 
     def visit(library):
-        client = cell.open(gate)
-        for pipeline in GREETINGS[library]:
+        client = RESPClient(gate.resp_port)
+        for pipeline in with_login(GREETINGS[library], next(gate.logins)):
             for command, reply in zip(pipeline, client.pipeline(*pipeline), strict=True):
                 if command[1:2] in (["MAINT_NOTIFICATIONS"], ["CAPA"]):
                     expect_equal(reply, cell.home.master.direct.call(*command), f"the reply to {library}")

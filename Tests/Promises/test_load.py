@@ -17,6 +17,7 @@ TIME_WAIT = "06"
 
 def known_clients(cell, gate, count):
     """Clients that have had small replies, as those in an application's pool have."""
+    gate.keep_one_login()
     clients = [cell.connect(gate) for _ in range(count)]
     for client in clients:
         client.pipeline(*[["EXISTS", cell.key("nothing")]] * 20)

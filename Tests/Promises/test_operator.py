@@ -11,9 +11,9 @@ import time
 
 from clients import HTTP, RESP, RESP2, RESPClient, verdict
 from matrix import expect, expect_equal, promise
-from processes import HOST, eventually, wait_until
+from processes import HOST, PATIENCE, eventually, wait_until
 from stages import CALM, CONFIRMED, CRASH, HALTED, Moment
-from topologies import Cluster, OneServer, Routed
+from topologies import TOPOLOGIES, Cluster, OneServer, Routed
 
 BUSY = "for i = 1, 1.5e7 do end"
 
@@ -76,6 +76,13 @@ def test_slow_script_is_named_and_not_the_reads_behind_it(cell, way):
     logged = str(cell.home.master.direct.must("SLOWLOG", "GET", 128))
     expect(("GET", address_of(reader)) not in listed or "'GET'" in logged, f"a read is blamed: {listed}")
     expect("secret-value" not in gate.admin("GET", "/"), "a value is shown")
+
+
+@promise(CALM, [RESP2], without=[topology.name for topology in TOPOLOGIES if not topology.logins])
+def test_planned_failover_names_the_login_that_it_lacks(cell):
+    command = [cell.scene.program, "failover", "--admin", f"{HOST}:{cell.own_gate().admin_port}"]
+    result = subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE, check=False)
+    expect(result.returncode != 0 and "set redis.watch_password" in result.stdout + result.stderr, f"the command: {result}")
 
 
 @promise(CALM, [RESP2])

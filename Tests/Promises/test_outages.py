@@ -113,7 +113,8 @@ def test_direct_connection_gets_no_error_for_a_lost_transaction(cell):
 def test_subscribers_hear_what_was_held(cell, frontend):
     gate, channel = cell.gate({"threads": 3}), cell.key("news")
     subscribers = [Subscriber(cell, gate, "SUBSCRIBE", channel, frontend) for _ in range(4)]
-    publishers = [cell.connect(gate, HTTP if number % 2 else RESP2) for number in range(4)]
+    protocols = [RESP2, RESP2 if cell.scene.topology.logins else HTTP]
+    publishers = [cell.connect(gate, protocol) for protocol in protocols * 2]
     for publisher in publishers:
         publisher.must("PING")
     yield Moment.DEAD
@@ -131,6 +132,7 @@ def test_subscribers_hear_what_was_held(cell, frontend):
 @promise(CRASH, [RESP2, HTTP])
 def test_held_commands_run_in_the_order_of_their_arrival(cell):
     gate = cell.gate(purpose="order")
+    gate.keep_one_login()
     clients = [cell.connect(gate) for _ in range(12)]
     for client in clients:
         client.must("GET", cell.key())

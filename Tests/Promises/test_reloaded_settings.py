@@ -103,6 +103,10 @@ def other_value(name, default):
     return f"{2 * int(quantity[1])}{quantity[2]}"
 
 
+def needs_or_sets_login(changes):
+    return any(name.endswith(("password", "passwords")) or name in ("writes.confirm", "redis.read_policy") for name in changes)
+
+
 class Site:
     """A Mastergate with TLS on every leg, so that the settings of TLS have an effect."""
 
@@ -217,7 +221,8 @@ def test_no_bystander_notices_a_reloaded_setting(cell):
         for name, default in reloadable_defaults(cell.scene.program).items():
             changes = site.changes(name, default)
             concerns_requests = cell.protocol == HTTP and name in (*LOGINS, "http.tokens", "http.base_path", "http.dialect", "http.database")
-            if changes is None or concerns_requests:
+            concerns_login = cell.scene.topology.logins and changes and needs_or_sets_login(changes)
+            if changes is None or concerns_requests or concerns_login:
                 continue
             bystanders.block()
             # This takes the former change back as well.

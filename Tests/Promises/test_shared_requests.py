@@ -84,6 +84,7 @@ def test_request_on_a_shared_link_is_answered_once(cell):
         server.kill()
     assert {"2 replies", UNANSWERED} <= {outcome for _, _, outcome in irregular}, "the count misses what is known to be irregular"
     gate = cell.relayed_gate()
+    gate.keep_one_login()
     assert is_shared(cell, gate, RESP2, ("SET", cell.key(), "1"), ONCE), "the relay misses what is known to be shared"
     shared = []
     for protocol, request, outcome in irregular:

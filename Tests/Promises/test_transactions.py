@@ -92,6 +92,8 @@ def test_watch_is_not_forgotten(cell):
 @promise(CRASH)
 def test_transaction_on_its_way_is_not_run_again(cell):
     client, keys = cell.connect(cell.own_gate()), [cell.key(), cell.long_key()]
+    # A frozen master would not complete a new link.
+    client.must("GET", cell.key())
     assert client.transaction(*increments(keys)) == [1, 1]
     yield Moment.FROZEN
     with cell.delivery():

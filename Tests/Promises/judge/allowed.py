@@ -79,7 +79,7 @@ class Silencer:
     page: str
 
 
-PLAIN = ("single", "sentinels", "cache")
+PLAIN = ("single", "sentinels", "client_password", "client_users", "cache")
 READ_POLICIES = ("replica_reads", "master_reads")
 ONE_POOL = (*READ_POLICIES, "mirror")
 POOLS = ("routes", "removed_prefix")

@@ -8,7 +8,7 @@ from processes import eventually
 
 from judge.canonical import canonical
 from judge.court import contents
-from judge.frames import Connection, Frame
+from judge.frames import CLOSED, Connection, Frame
 from judge.reference import Recorder
 
 
@@ -37,8 +37,8 @@ class Comparison:
         self.patience = patience
         self.records = records
         self.sent = []
-        self.client = Connection(court.gate.resp_port, patience)
-        self.peer = Connection(court.gate.resp_port, patience)
+        self.client = Connection(court.gate.resp_port, patience, court.login)
+        self.peer = Connection(court.gate.resp_port, patience, court.login)
 
     def close(self):
         """Lets the rest of an abandoned pipeline run, so that it cannot reach the next sequence."""
@@ -77,7 +77,11 @@ class Comparison:
     def compare_batch(self, batch):
         for entry in batch:
             self.sent.append(entry.step)
-            yield from self.compare_replies(entry, self.sender(batch).take_replies(len(entry.replies)))
+            replies = self.sender(batch).take_replies(len(entry.replies))
+            # Redis closes the connection behind some errors.
+            if entry.replies[len(replies) :] == [CLOSED]:
+                replies += self.sender(batch).take_replies(1)
+            yield from self.compare_replies(entry, replies)
         # RareDifferences.md: a PUBLISH right behind a RESET can still count the ended subscription.
         if any(entry.step == "RESET" for entry in batch):
             self.court.let_masters_see_closes()
@@ -161,7 +165,7 @@ def is_result(replies, queued):
 def first_difference(court, sequence, is_pipelined, patience, is_passed_over):
     names = court.names()
     court.reference.direct.must("FLUSHALL")
-    records = Recorder(court.reference, names).record(sequence)
+    records = Recorder(court.reference, names, court.login).record(sequence)
     if not records:
         return None
     data = contents(court.reference)

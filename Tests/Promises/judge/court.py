@@ -12,7 +12,9 @@ class Court:
     def __init__(self, cell, settings=None):
         self.layout = cell.layout
         self.reads_replicas = cell.scene.topology.settings.get("redis.read_policy") == "prefer_replica"
-        self.reference = Server(cell.scene.workspace)
+        # Both sides have the same user, which their replies can name.
+        self.login = next(iter(cell.scene.topology.logins), None)
+        self.reference = Server(cell.scene.workspace, **cell.scene.topology.server_options)
         self.reference.start()
         self.shards = self.layout.shards + ([self.layout.mirror] if self.layout.has_mirror else [])
         self.prefixes = {"h:": self.layout.client_prefix(cell.home) + "h:", "o:": "o:"}

@@ -4,7 +4,7 @@
 !reload       a reload changes a setting
 !move         a reload names the same servers by other addresses, so Mastergate leaves its links as for other servers
 !lost-links   the servers close their connections
-!failover     a planned failover
+!failover     a planned failover; SENTINEL FAILOVER where Mastergate has no login
 !crash        the master is killed when its replica has all writes. A single server starts again with its data
 """
 
@@ -28,6 +28,7 @@ class Disturbances:
         self.gate = court.gate
         self.layout = court.layout
         self.home = court.layout.home
+        self.has_login = not court.login
 
     def during(self, step):
         """Commands that are sent in the block of a pause or a crash have to wait."""
@@ -63,6 +64,8 @@ class Disturbances:
         self.await_replica()
         if self.home.clustered:
             self.home.hand_over()
+        elif not self.has_login:
+            self.fail_over_by_sentinel()
         else:
             pool = ["home"] if "pools" in self.gate.settings else []
             # It refuses until the sentinel knows the replica.
@@ -71,6 +74,13 @@ class Disturbances:
         self.await_switch()
         self.await_replica()
         yield
+
+    def fail_over_by_sentinel(self):
+        """The sentinel itself would demote the former master only after 10 s."""
+        self.home.replace_master()
+        self.swap_roles()
+        self.await_switch()
+        self.home.replicas[0].direct.must("REPLICAOF", HOST, self.home.master.port)
 
     def crash(self):
         self.await_replica()

@@ -65,4 +65,4 @@ class DisturbedComparison(Comparison):
         self.client.close()
         self.sent.append(CLOSE)
         yield WAITING
-        self.client = Connection(self.court.gate.resp_port, self.patience)
+        self.client = Connection(self.court.gate.resp_port, self.patience, self.court.login)

@@ -21,8 +21,8 @@ def given_up(sequence):
 
 
 class DisturbedRecorder(Recorder):
-    def __init__(self, server, names, losses):
-        super().__init__(server, names, PATIENCE)
+    def __init__(self, server, names, login, losses):
+        super().__init__(server, names, login, PATIENCE)
         self.losses = losses
         self.client_id = self.client.must("CLIENT", "ID")
         self.knows_id = False
@@ -39,7 +39,7 @@ class DisturbedRecorder(Recorder):
             self.lose({loss.lost for loss in self.losses if step in loss.disturbances})
         elif step == CLOSE:
             self.client.close()
-            self.client = Connection(self.server.port, PATIENCE)
+            self.client = Connection(self.server.port, PATIENCE, self.login)
             self.client_id = self.client.must("CLIENT", "ID")
             self.queued = None
             return

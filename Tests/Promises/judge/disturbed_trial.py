@@ -76,7 +76,7 @@ class DisturbedTrial:
 
     def begin(self, crossing):
         names = self.court.names(f"{next(self.numbers)}:")
-        records = DisturbedRecorder(self.court.reference, names, self.losses).record(crossing.sequence)
+        records = DisturbedRecorder(self.court.reference, names, self.court.login, self.losses).record(crossing.sequence)
         assert records, f"the plain Redis has not answered {crossing.sequence}"
         return DisturbedComparison(self.court, names, crossing.sequence, records, crossing.is_pipelined, self.patience)
 

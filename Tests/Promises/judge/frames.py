@@ -33,8 +33,9 @@ QUEUED = Frame("+", "QUEUED")
 
 
 class Connection(RESPClient):
-    def __init__(self, port, patience):
+    def __init__(self, port, patience, login=None):
         super().__init__(port)
+        self.logged_in(login)
         self.patience = patience
         self.replies = []
         # As text, with one invalidation for each key.

@@ -28,11 +28,12 @@ class Record:
 class Recorder:
     """Serves one sequence. The patience is for the rest of a reply that has begun."""
 
-    def __init__(self, server, names, patience=0.05):
+    def __init__(self, server, names, login, patience=0.05):
+        self.login = login
         self.server = server
         self.names = names
-        self.client = Connection(server.port, patience)
-        self.peer = Connection(server.port, patience)
+        self.client = Connection(server.port, patience, login)
+        self.peer = Connection(server.port, patience, login)
         self.queued = None
         server.direct.must("PING")
 
