@@ -79,6 +79,15 @@ class Silencer:
     page: str
 
 
+@dataclass(frozen=True)
+class Respite:
+    """After a batch with this step, each master gets one turn of its loop before the next step is sent."""
+
+    reason: str
+    step: str
+    page: str
+
+
 PLAIN = ("single", "sentinels", "client_password", "client_users", "cache")
 READ_POLICIES = ("replica_reads", "master_reads")
 ONE_POOL = (*READ_POLICIES, "mirror")
@@ -239,6 +248,7 @@ ALLOWED = [
         page="RareDifferences.md",
     ),
     Silencer("`RESET` can drop messages that were on their way", "RESET", "RareDifferences.md"),
+    Respite("a `PUBLISH` right behind it can still count the ended subscription", "RESET", "RareDifferences.md"),
     SharedKey(
         "Each client's commands keep their order, but those of two clients may change places.",
         ("mirror",),

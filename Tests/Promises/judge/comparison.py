@@ -6,10 +6,13 @@ from dataclasses import dataclass
 
 from processes import eventually
 
+from judge.allowed import ALLOWED, Respite
 from judge.canonical import canonical
 from judge.court import contents
 from judge.frames import CLOSED, Connection, Frame
 from judge.reference import Recorder
+
+WITH_RESPITE = {entry.step for entry in ALLOWED if isinstance(entry, Respite)}
 
 
 @dataclass(frozen=True)
@@ -82,8 +85,7 @@ class Comparison:
             if entry.replies[len(replies) :] == [CLOSED]:
                 replies += self.sender(batch).take_replies(1)
             yield from self.compare_replies(entry, replies)
-        # RareDifferences.md: a PUBLISH right behind a RESET can still count the ended subscription.
-        if any(entry.step == "RESET" for entry in batch):
+        if any(entry.step in WITH_RESPITE for entry in batch):
             self.court.let_masters_see_closes()
         yield from self.missing_messages(batch)
 
