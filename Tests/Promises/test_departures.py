@@ -1,17 +1,18 @@
 """A client that closes its connection, or only its sending side, fares as at Redis. The operator can see why each connection has ended."""
 
+import contextlib
 import re
 import socket
 import struct
 
-from clients import CLOSED, HTTP, RESP2, RESP3, verdict
+from clients import CLOSED, HTTP, RESP2, RESP3, RESPClient, is_error, verdict
 from matrix import expect, expect_equal, needs_version, promise
 from processes import eventually, wait_until
 from servers import WATCHER
 from stages import CALM, CONFIRMED
 from test_blocking import block
 from test_observer import Rig, alone
-from topologies import OneServer
+from topologies import TOPOLOGIES, OneServer
 
 
 def disconnects(gate):
@@ -191,6 +192,20 @@ def test_pop_that_finds_no_link_is_dropped_with_its_client(cell):
     reply = client.receive()
     expect(is_dropped(reply) and client.receive() == CLOSED, f"BLPOP: {reply}")
     expect_equal(disconnects(gate), {"left_in_hold": 1}, "the reasons")
+
+
+@promise(CALM, [RESP2], without=[topology.name for topology in TOPOLOGIES if not topology.logins])
+def test_load_runs_although_redis_has_closed_the_link_of_a_stranger(cell):
+    gate = cell.own_gate({"threads": 1})
+    # The pool has a spare link for the first one.
+    for _ in range(4):
+        with contextlib.closing(RESPClient(gate.resp_port)) as stranger:
+            reply = stranger.call("SET", cell.key(), "x" * 100_000)
+            expect(is_error(reply, "ERR") and stranger.receive() == CLOSED, f"the stranger's SET: {reply}")
+        gate.catch_up()
+    with contextlib.closing(RESPClient(gate.resp_port)) as client:
+        send_and_half_close(client, ["AUTH", *next(gate.logins)], *[["INCR", cell.key()]] * 100)
+        expect_equal([client.receive() for _ in range(101)], ["OK", *range(1, 101)], "the replies")
 
 
 @promise(CALM, [RESP2, HTTP])

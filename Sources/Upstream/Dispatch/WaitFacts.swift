@@ -25,7 +25,9 @@ extension Dispatcher {
             let isLate = silentMilliseconds > server.pace.graceMilliseconds
             // A link can reach a returning master before the watch does.
             let isGone = server.outage.isReportedGone && server.outage.isUnreachable
-            let getsNoLink = isGone || !server.isAnswering || isLate && wait != .none && server.links.areDenied
+            // Without a login the pool opens no spare link, so after a lost link only a client's handshake shows that the master is there.
+            let mayBeThere: Bool = server.isAnswering || server.hasRoute && server.access.lacksLogin && !isLate
+            let getsNoLink = isGone || !mayBeThere || isLate && wait != .none && server.links.areDenied
             // Replies that are on their way when a hold begins are still passed on.
             facts.isHeld = wait != .none ? getsNoLink : isLate && !server.hasRoute
         }
