@@ -160,7 +160,7 @@ package struct ContactFault: Sendable, CustomStringConvertible {
             let ownPasswords: [Fix.Step] = contact.peer == .redis ? ["If clients are to bring their own passwords, set \(watch) instead."] : []
             return Explanation(
                 problem: "\(who) wants a password",
-                hint: "set \(login.password)" + (contact.isCluster ? ", or \(watch) if clients are to bring their own" : ""),
+                hint: "set \(login.password)" + (contact.peer == .redis ? ", or \(watch) if clients are to bring their own" : ""),
                 steps: ["Set \(login.password) to the \(noun)'s password. For an ACL user, set \(login.user) too."] + ownPasswords)
         case .wrongPassword, .passwordRequired:
             return Explanation(

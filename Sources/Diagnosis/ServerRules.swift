@@ -98,15 +98,25 @@ struct ServerRules {
         list.add(.saveFailed, .warning, at: server.address, "\(server.address) has failed to save to its disk", fix: ServiceRules.saveFix)
     }
 
+    private func noteMissingLogin() {
+        let prefix: String = pool.settings.settingsPrefix
+        let cause: String = "Redis wants a password, and \(prefix).password is not set"
+        let fix: Fix = ["Set \(prefix).password. If clients bring their own passwords, set \(prefix).watch_password instead."]
+        list.add(.notChecked, .unchecked, "the servers are not checked: \(cause)", fix: fix)
+        if pool.settings.redis.leadsFailovers, pool.failsOver {
+            list.add(.cannotLead, .warning, "Mastergate cannot lead a failover: \(cause)", fix: fix)
+        }
+        if pool.settings.redis.writes.areConfirmed {
+            list.add(.writesStalled, .critical, "no write can be confirmed: \(cause)", fix: fix)
+        }
+    }
+
     private func noteGaps(at server: ServerEvidence) {
         guard server.state != .slow || server.vitals != nil else {
             return list.add(.notChecked, .unchecked, at: server.address, "\(server.address) is too busy to be checked", fix: ["Check again later."])
         }
         guard !pool.lacksLogin(at: server) else {
-            let prefix: String = pool.settings.settingsPrefix
-            return list.add(
-                .notChecked, .unchecked, "the servers are not checked: Redis wants a password, and \(prefix).password is not set",
-                fix: ["Set \(prefix).password. If clients bring their own passwords, set \(prefix).watch_password instead."])
+            return noteMissingLogin()
         }
         guard !server.awaitsCheckup else {
             return list.add(.notChecked, .unchecked, at: server.address, "\(server.address) has not been checked yet", fix: ["Check again later."])

@@ -98,6 +98,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
         Fault(.staleMaster, .notice, "was not replaced: no time") {
             $0.pool.rescue = RescueOutcome(master: "master:6379", obstacle: "no time", atMilliseconds: 0)
         },
+        Fault(.writesStalled, .critical, "redis.watch_password", settings: confirming) { $0.replicas[0].demandsPassword = true },
         Fault(.confirmationLimited, .notice, "its cure", settings: confirming) {
             $0.pool.writes = [WriteFacts(master: "master:6379", replicasInStep: ["replica1:6379"], concerns: [.init("a risk", fix: ["its cure"])])]
         },
@@ -107,6 +108,7 @@ struct Fault: Sendable, CustomTestStringConvertible {
     private static let ofLeading: [Fault] = [
         Fault(.cannotLead, .warning, "three masters", in: .cluster, settings: leading) { $0.pool.cluster?.shards.removeLast() },
         Fault(.cannotLead, .warning, "no configuration file", settings: leading) { $0.replicas[0].vitals?.hasConfigurationFile = false },
+        Fault(.cannotLead, .warning, "redis.watch_password", settings: leading) { $0.replicas[0].demandsPassword = true },
         Fault(.cannotLead, .warning, "0 of the 2 sentinels", settings: leading) { $0.testify(count: 1) },
         Fault(.cannotLead, .warning, "+publish", settings: leading) { $0.testify(hello: .error("NOPERM no")) },
         Fault(.cannotLead, .warning, "has not been tested", settings: leading) { $0.testify(version: "9.0.0") },
