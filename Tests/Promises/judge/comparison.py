@@ -126,13 +126,22 @@ class Comparison:
 
     def due_messages(self, batch):
         """Redis broadcasts invalidations at the end of a turn of its loop. A RESET in the same pipeline has ended the tracking by then."""
-        is_broadcast = any("BCAST" in step for step in self.sent)
         messages = []
-        for entry in batch:
-            if is_broadcast and entry.step == "RESET":
-                messages = [message for message in messages if not message.startswith("invalidate")]
-            messages += entry.messages
+        for place, entry in enumerate(batch):
+            is_cut_off = any(later.step == "RESET" for later in batch[place + 1 :]) and self.is_broadcasting_at(entry)
+            messages += [message for message in entry.messages if not (is_cut_off and is_invalidation_of_key(message))]
         return messages
+
+    def is_broadcasting_at(self, moment):
+        """Whether the client's last accepted choice of tracking, up to that record, is BCAST."""
+        is_broadcasting = False
+        for entry in self.records:
+            is_accepted = not any(reply.kind == "-" for reply in entry.replies)
+            if is_accepted and entry.step.startswith(("CLIENT TRACKING O", "RESET")):
+                is_broadcasting = "BCAST" in entry.step
+            if entry.index >= moment.index:
+                break
+        return is_broadcasting
 
     def missing_messages(self, batch):
         messages = self.due_messages(batch)
@@ -158,6 +167,10 @@ class Comparison:
     def compare_entries(self, subject, expected, actual):
         if expected != actual:
             yield self.difference(subject, ascii(sorted(expected - actual)), ascii(sorted(actual - expected)))
+
+
+def is_invalidation_of_key(message):
+    return message.startswith("invalidate") and message != "invalidate all"
 
 
 def is_result(replies, queued):
