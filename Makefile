@@ -143,8 +143,9 @@ release-check: dependencies
 stages: python
 	@Tests/Tools/check.py --list
 
+# FILTER chooses among the hot paths, so it leaves out the other benchmarks.
 $(STAGES): dependencies
-	@Tests/Tools/check.py $@
+	@Tests/Tools/check.py $(if $(FILTER),$(@:bench=allocations),$@)
 
 SWIFT_FILES = Package.swift Sources Tests
 
