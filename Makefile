@@ -2,8 +2,10 @@
 # make test            every unit test, and each promise on one topology; needs only a Swift toolchain and apt
 #                      (ONLY=Sentinel builds and runs one module's tests; ONLY='Promises Unseen' runs the suites with those words)
 # make ci              what must hold before a change lands; .ci/run does the same
-# make release-check   all checks, for hours, with the shipped program. It resumes; STAGE=pods repeats that stage
-# make stages          lists the stages of those three levels
+# make release-check   what must hold before a release, with the shipped program. It resumes; STAGE=pods repeats that stage
+# make long-check      sanitizers, fuzzing, soaks and long storms, for many hours. It resumes too
+# make stages          lists the stages of those four levels
+# make debug-program   the program with debug information, which rebuilds only what has changed; demo and test then use that build
 # make NAME            runs one of them, such as make guides (PROGRAM=/path/to/mastergate tests that program)
 # make format          lays Swift and new Python code out; make lint says what it would change
 # make settings-page   writes the manual's list of all settings
@@ -16,8 +18,8 @@
 # The stages that have no recipe of their own here.
 STAGES := $(filter-out test lint,$(shell sed -n 's/^\[stages\.\(.*\)\]$$/\1/p' Tests/Tools/stages.toml 2>/dev/null))
 
-.PHONY: help demo test ci release-check stages $(STAGES) format lint settings-page build install uninstall dist deb image clean
-.PHONY: dependencies libraries redis python packages packaging-tools debug-program test-programs benchmarks
+.PHONY: help demo test ci release-check long-check stages $(STAGES) format lint settings-page build install uninstall dist deb image clean
+.PHONY: dependencies libraries redis python packages packaging-tools debug-program unoptimised-program test-programs benchmarks
 
 # apt and the build folder each take one user at a time.
 .NOTPARALLEL:
@@ -43,6 +45,16 @@ OPTIMISED ?= .build
 RELEASE = mkdir -p .build/static && ln -sf "$$(clang -print-file-name=libstdc++.a)" .build/static/ \
     && swift build $(SWIFT_FLAGS) -c release --scratch-path $(OPTIMISED) --static-swift-stdlib -Xswiftc -L.build/static -Xswiftc -Xclang-linker -Xswiftc -static-libgcc $(LTO)
 
+# From nothing, whole modules without optimisation or debug information compile fastest. They keep the checks of the debug build.
+QUICK_BUILD = .build/quick/release
+QUICK_FLAGS = -c release --scratch-path .build/quick -debug-info-format none \
+    $(addprefix -Xswiftc ,-Onone -enable-testing -DDEBUG -enforce-exclusivity=checked -use-ld=lld) \
+    $(addprefix -Xswiftc ,-no-emit-module-separately-wmo -index-ignore-system-modules)
+# The folder of the program and the tests. The debug build compiles file by file, so it is the quicker one after a change.
+TEST_BUILD ?= $(if $(or $(ONLY),$(wildcard .build/debug/mastergate),$(filter $(STAGES),$(MAKECMDGOALS))),.build/debug,$(QUICK_BUILD))
+export TEST_BUILD
+UNOPTIMISED = swift build $(if $(filter $(QUICK_BUILD),$(TEST_BUILD)),$(QUICK_FLAGS),$(SWIFT_FLAGS))
+
 USE_DOCKER = Or use Docker, also on a Mac: docker compose -f docker/compose.yaml up --build
 # $(call has,PROGRAMS) succeeds if all of them are there.
 has = $(foreach program,$(1),command -v $(program) >/dev/null 2>&1 &&) true
@@ -59,12 +71,14 @@ provide = $(call has,$(1)) || $(call install,$(2))
 help:
 	@sed -n '1,/^$$/s/^# //p' Makefile
 
-# Not optimised, which would take most of the time.
 debug-program: libraries
 	swift build $(SWIFT_FLAGS) --product mastergate
 
-demo: libraries redis debug-program
-	@.build/debug/mastergate demo $(DEMO)
+unoptimised-program: libraries
+	$(UNOPTIMISED) --product mastergate
+
+demo: libraries redis unoptimised-program
+	@$(TEST_BUILD)/mastergate demo $(DEMO)
 
 FIND_SOURCES = find Package.swift Sources -type f -not -path '*.docc/*'
 
@@ -123,13 +137,13 @@ ONLY_WORDS = $(foreach name,$(ONLY),'$(subst ','\'',$(name))')
 
 # $(call build-tests,MODULES) builds the tests of those modules, or all.
 build-tests = began=$$(date +%s) \
-    && env $(if $(1),MASTERGATE_TESTS='$(1)',-u MASTERGATE_TESTS) swift build $(SWIFT_FLAGS) --build-tests \
+    && env $(if $(1),MASTERGATE_TESTS='$(1)',-u MASTERGATE_TESTS) $(UNOPTIMISED) --build-tests \
     && echo "the build took $$(($$(date +%s) - began)) s"
 
 test: $(if $(MODULES),libraries python,dependencies) $(if $(filter Simulation,$(MODULES)),dependencies)
 	@python3 Tests/Tools/run-tests.py --check $(ONLY_WORDS)
-	@$(call build-tests,$(MODULES))
-	python3 Tests/Tools/run-tests.py $(if $(MODULES),--swift $(MODULES:=Tests),$(ONLY_WORDS))
+	@$(call build-tests,$(if $(ONLY),$(MODULES),$(UNIT_MODULES)))
+	FEWER_SEEDS=$(FEWER_SEEDS) python3 Tests/Tools/run-tests.py $(if $(MODULES),--swift $(MODULES:=Tests),$(ONLY_WORDS))
 
 test-programs: libraries
 	@$(call build-tests)

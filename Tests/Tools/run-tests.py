@@ -232,7 +232,9 @@ def main() -> int:
     parser.add_argument("--swift", action="store_true", help="run the tests in Swift of both kinds, and none in Python")
     parser.add_argument("--skip", action="append", default=[], metavar="WORD", help="leave out the integration tests whose names contain this")
     parser.add_argument("--jobs", type=positive, default=min(16, 2 * len(os.sched_getaffinity(0)) + 1), help="processes with servers at a time")
-    parser.add_argument("--build", type=Path, default=ROOT / ".build/debug", help="the folder with the program and the tests")
+    parser.add_argument(
+        "--build", type=Path, default=ROOT / os.environ.get("TEST_BUILD", ".build/debug"), help="the folder with the program and the tests"
+    )
     parser.add_argument("--times", action="store_true", help="show the CPU time of each job")
     parser.add_argument("--check", action="store_true", help="only check the words, which needs no build")
     options = parser.parse_args()
