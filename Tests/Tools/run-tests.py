@@ -47,6 +47,7 @@ TESTS_PER_JOB = 6
 COMPUTING_NICENESS = 4
 # It ends a job that hangs. Beside other busy programs, the promises can take half an hour.
 JOB_SECONDS_MAX = int(os.environ.get("JOB_SECONDS_MAX", "3600"))
+SLOWEST_COUNT = 20
 # Words in the reasons of the skips that CI accepts. The second kind repeats a test that has run, with other seeds.
 EXPLAINED_SKIPS = ("the server lacks ", "new seeds are drawn by make soak")
 
@@ -78,6 +79,8 @@ class Result:
     cpu_seconds: float
     counts: Counter[str] = field(default_factory=Counter)
     skipped: list[str] = field(default_factory=list)
+    # The seconds and the name of each test.
+    times: list[tuple[float, str]] = field(default_factory=list)
     # Why it has failed; empty if it has not.
     failure: str = ""
 
@@ -149,6 +152,7 @@ def check_words(words: list[str], build: Path) -> int:
 
 def read_report(path: Path, result: Result) -> None:
     for case in ElementTree.parse(path).iter("testcase"):
+        result.times.append((float(case.get("time", "0")), f"{result.job.name}: {case.get('name')}"))
         skipped = case.find("skipped")
         if case.find("failure") is not None or case.find("error") is not None:
             result.counts["failed"] += 1
@@ -254,6 +258,9 @@ def main() -> int:
 
     start = time.monotonic()
     results = run_all(jobs, options.jobs, options.times)
+    print("the slowest tests:")
+    for seconds, name in sorted((each for result in results for each in result.times), reverse=True)[:SLOWEST_COUNT]:
+        print(f"{seconds:6.1f} s  {name}")
     totals = sum((result.counts for result in results), Counter[str]())
     for reason, count in Counter(reason for result in results for reason in result.skipped).items():
         print(f"skipped {count}: {reason}")

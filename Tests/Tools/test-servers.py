@@ -30,7 +30,7 @@ def run_matrix(name: str, program: Path, workers: str, cells: str) -> tuple[int,
     except (conda_servers.InstallError, OSError, subprocess.SubprocessError) as error:
         return COULD_NOT_RUN, f"{name}: could not run: {error}"
     print(f"== {version}", flush=True)
-    command = ["pytest-3", str(ROOT / "Tests/Promises"), "-q", "-n", workers, f"--cells={cells}", f"--program={program}"]
+    command = ["pytest-3", str(ROOT / "Tests/Promises"), "-q", "-n", workers, "--durations=20", f"--cells={cells}", f"--program={program}"]
     start = time.monotonic()
     status = subprocess.run(command, env=os.environ | target | {"REDIS_SERVER": str(server)}).returncode
     if status not in (PASSED, FAILED):
