@@ -1,5 +1,5 @@
 # make demo            a whole Redis with sentinels behind Mastergate on this machine, to try it out
-# make test            every unit test, and each promise on one topology; needs only a Swift toolchain and apt
+# make test            every unit test, the simulation, and the promises of the main job; needs only a Swift toolchain and apt
 #                      (ONLY=Sentinel builds and runs one module's tests; ONLY='Promises Unseen' runs the suites with those words)
 # make ci              what must hold before a change lands; .ci/run does the same
 # make release-check   what must hold before a release, with the shipped program. It resumes; STAGE=pods repeats that stage
@@ -139,6 +139,9 @@ ONLY_WORDS = $(foreach name,$(ONLY),'$(subst ','\'',$(name))')
 build-tests = began=$$(date +%s) \
     && env $(if $(1),MASTERGATE_TESTS='$(1)',-u MASTERGATE_TESTS) $(UNOPTIMISED) --build-tests \
     && echo "the build took $$(($$(date +%s) - began)) s"
+
+# The levels above `make test` run all fixed seeds of the simulation.
+FEWER_SEEDS ?= $(if $(ONLY),0,1)
 
 test: $(if $(MODULES),libraries python,dependencies) $(if $(filter Simulation,$(MODULES)),dependencies)
 	@python3 Tests/Tools/run-tests.py --check $(ONLY_WORDS)

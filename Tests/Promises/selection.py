@@ -1,13 +1,12 @@
 """Which cells a run takes. The rules draw nothing by chance: a tree always runs the same cells.
 
-quick   `make test`. Each promise on one topology, often enough to have each protocol and each value of a variant once.
-        A promise that starts servers of its own runs only its first variant, and none if it is `thorough`.
-wide    CI, after `quick`, and without its cells. Each promise on two topologies that take turns: a cluster, routes, and the two in which
-        only the clients can log in. The judge runs once on each topology. Protocols and variants take turns too, and a `thorough`
-        promise runs its first variant.
-newer   CI, on each newer server. Each promise on shared servers once, and the undisturbed judge once on each topology.
+quick   `make test`. The promises of the main job behind sentinels, often enough to have each protocol and each value of a variant once.
+wide    CI, after `quick`, and without its cells. Each promise in the same way on one topology. A promise that is `thorough`, or starts
+        servers of its own, runs only its first variant. Each other promise also runs on two topologies that take turns: a cluster, routes,
+        and the two in which only the clients can log in. The judge runs on each topology.
+newer   CI and `make release-check`, on the other servers. Each promise on shared servers once, and the undisturbed judge once on each topology.
         Of the promises that start servers of their own, those that are `version_dependent`.
-all     `make release-check`. The product of promises, topologies, protocols and variants.
+all     `make release-check`, and `make long-check` on the other servers. The product of promises, topologies, protocols and variants.
 """
 
 import zlib
@@ -22,6 +21,10 @@ MAIN = ["sentinels", "cluster", "routes"]
 # Neighbours differ most, and a promise takes two neighbours.
 TAKING_TURNS = ["cluster", "client_password", "routes", "client_users"]
 PREFERRED = [*MAIN, *(topology.name for topology in TOPOLOGIES)]
+# The files about the main job: a client reaches the current master, and is told the truth in a failover.
+MAIN_JOB = ("blocking", "connections", "outages", "pipelines", "restoration", "subscriptions", "transactions", "verdicts")
+# The password and the allowlist belong to that job too, and need no sentinels.
+GUARDS = ("guards.each_guard_holds_in_every_way_or_is_warned_of",)
 # The files whose promises start servers of their own, the slowest first.
 OWN_SERVERS = ["test_rescue", "test_led_failovers", "test_followers", "test_migration*", "test_findings*", "test_observer", "test_cut_over"]
 
@@ -81,17 +84,21 @@ def taking_turns(function, cells):
     return candidates[: sum(case.topology.name in MAIN for case in candidates)]
 
 
+def is_of_main_job(case):
+    name = ".".join(part.removeprefix("test_") for part in (case.function.__module__, case.function.__name__))
+    return name in GUARDS or (case.topology.name == "sentinels" and name.partition(".")[0] in MAIN_JOB)
+
+
 def quick(function, covers):
-    if is_thorough(function):
-        return []
-    return covers[0][:1] if has_own_servers(function) else covers[0]
+    return covers[0] if is_of_main_job(covers[0][0]) and not is_thorough(function) else []
 
 
 def wide(function, covers):
     if has_own_servers(function):
-        return covers[0][:1] if is_thorough(function) else []
+        return covers[0][:1]
     cells = in_turn(covers) if is_judge(function) else taking_turns(function, in_turn(covers))
-    return {covers[0][0], *cells} - set(quick(function, covers))
+    first = covers[0][:1] if is_thorough(function) else covers[0]
+    return {*first, *cells} - set(quick(function, covers))
 
 
 def newer(function, covers):

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""Runs the tests that `swift build --build-tests` has built, and the suites in Python, side by side. Each promise runs on one topology.
+"""Runs the tests that `swift build --build-tests` has built, and the suites in Python, side by side, and names the slowest tests.
 
-    Tests/Tools/run-tests.py                     # all but the integration tests in Swift
-    Tests/Tools/run-tests.py --integration       # those
+    Tests/Tools/run-tests.py                     # the unit tests, the simulation, and the promises of the main job
+    Tests/Tools/run-tests.py --integration       # the other tests in Swift, the compatibility with each release, and the API of Kubernetes
     Tests/Tools/run-tests.py --swift             # all tests in Swift, and no others
     Tests/Tools/run-tests.py Unseen Promises     # the jobs of either kind whose names contain one of these words
     Tests/Tools/run-tests.py --jobs 1 --times    # one after another, with the CPU time of each
@@ -124,8 +124,8 @@ def python_jobs(build: Path) -> list[Job]:
     program = [f"--program={build / 'mastergate'}"]
     return [
         Job("Promises", ["pytest-3", "Tests/Promises", "-n", "auto", "--cells=quick", *program], "--junitxml", Kind.SOLITARY),
-        Job("Compatibility", ["pytest-3", "Tests/Compatibility", *program], "--junitxml", Kind.WAITING),
-        Job("KubernetesAPI", ["pytest-3", "Tests/KubernetesAPI", *program], "--junitxml", Kind.WAITING),
+        Job("Compatibility", ["pytest-3", "Tests/Compatibility", *program], "--junitxml", Kind.WAITING, is_integration=True),
+        Job("KubernetesAPI", ["pytest-3", "Tests/KubernetesAPI", *program], "--junitxml", Kind.WAITING, is_integration=True),
         Job("HistoryChecker", ["pytest-3", "Tests/Promises/histories"], "--junitxml", Kind.COMPUTING),
     ]
 
@@ -232,7 +232,7 @@ def positive(text: str) -> int:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("words", nargs="*", help="run only the jobs whose names contain one of these, in any case")
-    parser.add_argument("--integration", action="store_true", help="run the integration tests in Swift in place of the others")
+    parser.add_argument("--integration", action="store_true", help="run the integration tests in place of the others")
     parser.add_argument("--swift", action="store_true", help="run the tests in Swift of both kinds, and none in Python")
     parser.add_argument("--skip", action="append", default=[], metavar="WORD", help="leave out the integration tests whose names contain this")
     parser.add_argument("--jobs", type=positive, default=min(16, 2 * len(os.sched_getaffinity(0)) + 1), help="processes with servers at a time")
