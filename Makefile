@@ -157,6 +157,9 @@ ci: dependencies
 release-check: dependencies
 	@Tests/Tools/check.py --level release $(STAGE)
 
+long-check: dependencies
+	@Tests/Tools/check.py --level long $(STAGE)
+
 stages: python
 	@Tests/Tools/check.py --list
 

@@ -32,10 +32,12 @@ class Tree:
 
     def commit(self, **stages):
         """Each stage is its command, or that and further lines of the table."""
-        text = '[levels.test]\n[levels.ci]\nOPTIMISED = ".build/ci"\n[levels.release]\nOPTIMISED = ".build/shipped"\n'
+        text = 'last_release = "released"\n[levels.test]\n[levels.ci]\nOPTIMISED = ".build/ci"\n'
+        text += '[levels.release]\nOPTIMISED = ".build/shipped"\n[levels.long]\n'
         for name, entry in stages.items():
             command, _, more = entry.partition("\n")
-            text += f"[stages.{name}]\nabout = ''\nlevel = 'ci'\nrun = ['echo {name} >>{self.journal}; {command}']\n{more}\n"
+            level = "" if "level =" in more else "level = 'ci'"
+            text += f"[stages.{name}]\nabout = ''\n{level}\nrun = ['echo {name} >>{self.journal}; {command}']\n{more}\n"
         (self.root / "Tests/Tools/stages.toml").write_text(text)
         self.git("add", "-A")
         self.git("commit", "--allow-empty", "-m", "stages")
@@ -118,7 +120,28 @@ def test_only_a_stage_that_is_run_by_its_name_can_be_narrowed(tree):
     assert tree.check("first", level=None, CELLS="few")[0] == 1
 
 
+def test_long_check_runs_only_its_own_stages_and_a_release_none_of_them(tree):
+    tree.commit(builds="true", some="true", whole="true\nlevel = 'release'\nreplaces = ['some']", search="true\nlevel = 'long'")
+    ran = [tree.check(level=level)[2] for level in ("ci", "release", "long", "long")]
+    assert ran == [["builds", "some"], ["builds", "whole"], ["builds", "search"], ["builds"]]
+
+
+def test_release_runs_a_stage_only_if_more_than_the_version_has_changed_in_its_folders(tree):
+    manifest = tree.root / "k8s/manifest.yaml"
+    manifest.parent.mkdir()
+
+    def runs_with(text):
+        manifest.write_text(text)
+        tree.commit(first="true", kubernetes="true\nif_changed = ['k8s']")
+        return "kubernetes" in tree.check()[2]
+
+    assert runs_with("image: mastergate:1.0.0\n---\nimage: redis:7.4.0\n"), "git does not know the last release"
+    tree.git("tag", "released")
+    assert not runs_with("image: mastergate:1.1.0\n---\nimage: redis:7.4.0\n")
+    assert runs_with("image: mastergate:1.1.0\n---\nimage: redis:7.4.1\n")
+
+
 def test_former_targets_are_stages():
     stages = tomllib.loads((CHECK.parent / "stages.toml").read_text())["stages"]
     assert set(FORMER_TARGETS.split()) - set(stages) == set()
-    assert {name for stage in stages.values() for name in stage.get("includes", [])} - set(stages) == set()
+    assert {name for stage in stages.values() for name in stage.get("includes", []) + stage.get("replaces", [])} - set(stages) == set()

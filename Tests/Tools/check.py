@@ -5,6 +5,7 @@
     check.py --level ci                  # all stages of that level, and of those below it
     check.py --level release             # the same, but it resumes: each commit's results are kept in .build/release-check
     check.py --level release pods        # these stages of that check again. A stage that has failed once stays failed.
+    check.py --level long                # only the stages of that level. It resumes too, by .build/long-check
     check.py --list
 
 Exit status: 0 if all have passed, 1 if one has failed, 3 if none has failed but one was not run, 130 after an interruption.
@@ -32,11 +33,15 @@ PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
 EXIT_FAILED, EXIT_INCOMPLETE, EXIT_INTERRUPTED = 1, 3, 130
 # The stage that makes a level's program. It runs again when a check resumes, because another commit may have been built meanwhile.
 BUILDS = "builds"
+# It repeats no level below it.
+LONG = "long"
+# They take hours, and so keep their results.
+RESUMING_LEVELS = ("release", LONG)
 PROGRAMS = {"debug": ("debug-program", ".build/debug/mastergate"), "optimised": (".build/release/mastergate", ".build/release/mastergate")}
 # They narrow a check too, but no command of the table names them.
 NARROWING_VARIABLES = """
     MAKEFLAGS MAKELEVEL LTO MASTERGATE_TESTS MASTERGATE_THREADS THREADS PYTEST_ADDOPTS REDIS_SERVER REDIS_SUITE STORM_SEED PROMISE_DEFAULTS
-    JUDGE_SEEDS JUDGE_FIRST JUDGE_SEQUENCE POLICIES RELOAD_SEEDS REQUEST_DRAWS WORLD""".split()  # noqa: SIM905
+    FEWER_SEEDS JUDGE_SEEDS JUDGE_FIRST JUDGE_SEQUENCE POLICIES RELOAD_SEEDS REQUEST_DRAWS WORLD""".split()  # noqa: SIM905
 CLEANING_UP_SECONDS = 10
 
 
@@ -50,6 +55,8 @@ class Stage:
     needs: list[str] = field(default_factory=list)
     wants: list[str] = field(default_factory=list)
     includes: list[str] = field(default_factory=list)
+    replaces: list[str] = field(default_factory=list)
+    if_changed: list[str] = field(default_factory=list)
 
     @property
     def draws_seeds(self) -> bool:
@@ -69,11 +76,25 @@ class Table:
         self.levels: dict[str, dict[str, str]] = content["levels"]
         self.installed: dict[str, str] = content.get("installed", {})
         self.named: dict[str, str] = content.get("named", {})
+        self.last_release: str | None = content.get("last_release")
+        self.root = root
         self.stages = {name: Stage(name, **entry) for name, entry in content["stages"].items()}
 
     def of_level(self, level: str) -> list[Stage]:
         levels = list(self.levels)
-        return [stage for stage in self.stages.values() if stage.level in levels[: levels.index(level) + 1]]
+        taken = [LONG] if level == LONG else levels[: levels.index(level) + 1]
+        stages = [stage for stage in self.stages.values() if stage.level in taken or stage.name == BUILDS]
+        replaced = {name for stage in stages for name in stage.replaces}
+        return [stage for stage in stages if stage.name not in replaced and (not stage.if_changed or self.has_changed(stage.if_changed))]
+
+    def has_changed(self, folders: list[str]) -> bool:
+        """Whether more than the version differs from the last release. If git cannot tell, it does."""
+        if not self.last_release:
+            return True
+        # A line of that kind has the version, and nothing behind it.
+        version_line = r"(mastergate:|VERSION=|^version: |^appVersion: |/mastergate, newTag: )[0-9]+\.[0-9]+\.[0-9]+\}?$"
+        command = ["git", "diff", "--quiet", f"-I{version_line}", self.last_release, "--", *folders, ":!docker/debian/changelog", ":!*.md"]
+        return subprocess.run(command, cwd=self.root, capture_output=True).returncode != 0
 
     def with_included(self, names: list[str]) -> list[Stage]:
         wanted = {*names, *(included for name in names for included in self.stages[name].includes)}
@@ -109,7 +130,7 @@ def version_of(root: Path) -> str:
     def git(*words: str) -> bytes:
         result = subprocess.run(["git", *words], cwd=root, capture_output=True)
         if result.returncode != 0:
-            raise SystemExit(f"A release check belongs to a commit, but git says: {result.stderr.decode().strip()}")
+            raise SystemExit(f"This check belongs to a commit, but git says: {result.stderr.decode().strip()}")
         return result.stdout
 
     new_files = [root / os.fsdecode(name) for name in git("ls-files", "-z", "--others", "--exclude-standard").split(b"\0") if name]
@@ -231,10 +252,10 @@ def report(title: str, stages: list[Stage], record: Record) -> int:
 
 
 def check(table: Table, root: Path, level: str | None, names: list[str]) -> int:
-    version = version_of(root) if level == "release" else None
-    record = Record(root / f".build/release-check/{version}.json" if version else None)
+    version = version_of(root) if level in RESUMING_LEVELS else None
+    record = Record(root / f".build/{level}-check/{version}.json" if version else None)
     shown = table.of_level(level) if level else table.with_included(names)
-    title = f"The release check of {version}" if version else f"The level {level}" if level else "The stages"
+    title = f"The {level} check of {version}" if version else f"The level {level}" if level else "The stages"
     if level and names:
         due = [stage for stage in shown if stage.name in [BUILDS, *names]]
     else:
@@ -259,7 +280,7 @@ def check(table: Table, root: Path, level: str | None, names: list[str]) -> int:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="STAGE")
-    parser.add_argument("--level", choices=["test", "ci", "release"])
+    parser.add_argument("--level", choices=["test", "ci", "release", LONG])
     parser.add_argument("--list", action="store_true", help="print the stages, each with its level")
     parser.add_argument("--root", type=Path, default=Path(__file__).resolve().parents[2], help="the source tree")
     options = parser.parse_args()
