@@ -1,6 +1,7 @@
 """A Redis that is far away costs about as many round trips, connections and commands as on a direct connection."""
 
 import contextlib
+from concurrent.futures import ThreadPoolExecutor
 
 import workloads
 from clients import HTTP, RESP2, RESP3, Error, NoReply
@@ -66,7 +67,9 @@ def test_far_short_script_shares_links(cell):
     # The limit is below the distance, and far above what a busy machine adds to a call.
     direct, proxied = cell.sides({"scripts.shared_below": "250ms"}, latency_seconds=0.27)
     wanted = direct.open().must("EVAL", SHORT_SCRIPT, 1, direct.key())
-    clients = [proxied.open() for _ in range(100)]
+    # A login takes a round trip. Many at once would leave enough idle links for all scripts.
+    with ThreadPoolExecutor(5) as pool:
+        clients = list(pool.map(lambda _: proxied.open(), range(100)))
     all_at_once(clients, lambda _: ["EXISTS", proxied.key()])
     call = ["EVAL", SHORT_SCRIPT, 1, proxied.key()]
     for _ in range(16):
