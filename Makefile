@@ -5,8 +5,8 @@
 # make release-check   what must hold before a release, with the shipped program. It resumes; STAGE=pods repeats that stage
 # make long-check      sanitizers, fuzzing, soaks and long storms, for many hours. It resumes too
 # make stages          lists the stages of those four levels
-# make debug-program   the program with debug information, which rebuilds only what has changed; demo and test then use that build
 # make NAME            runs one of them, such as make guides (PROGRAM=/path/to/mastergate tests that program)
+# make debug-program   the program with debug information, which rebuilds only what has changed; demo and test then use that build
 # make format          lays Swift and new Python code out; make lint says what it would change
 # make settings-page   writes the manual's list of all settings
 # make build           the optimised program, .build/release/mastergate

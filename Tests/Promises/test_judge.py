@@ -73,7 +73,7 @@ def judge_disturbed(cell, settings):
         plot = crossings.disturbances_of(sequences.steps(text))
         drawn = [crossings.Crossing(sequences.steps(text), 0, pace == "pipelined") for pace in PACES]
     else:
-        # The cell of `make test` needs enough to meet a fault that takes three kinds of state.
+        # The first cell needs enough to meet a fault that takes three kinds of state.
         count = SEEDS * (15 if topology.name == "sentinels" and not settings else 6)
         drawn = [crossings.generate(f"{topology.name} {number}", plot, topology.name) for number in range(FIRST, FIRST + count)]
     with contextlib.closing(Court(cell, SETTINGS | settings)) as court:
