@@ -166,6 +166,11 @@ class Fleet(Cluster):
         return {}
 
 
+def promise_name(function):
+    """Returns "file.promise", both without "test_"."""
+    return ".".join(part.removeprefix("test_") for part in (function.__module__, function.__name__))
+
+
 @dataclass(frozen=True)
 class Topology:
     name: str
@@ -182,7 +187,7 @@ class Topology:
 
     def takes(self, function, choices):
         """The choices are a cell's protocol and the values of its variant."""
-        name = ".".join(part.removeprefix("test_") for part in (function.__module__, function.__name__))
+        name = promise_name(function)
         needs_own_login = not HTTP_PORT.isdisjoint(choices) or any(fnmatchcase(name, pattern) for pattern in WITH_OWN_LOGIN)
         if self.logins and needs_own_login:
             return False

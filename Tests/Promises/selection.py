@@ -14,7 +14,7 @@ from collections import defaultdict
 from fnmatch import fnmatchcase
 
 from stages import DISTURBED
-from topologies import TOPOLOGIES
+from topologies import TOPOLOGIES, promise_name
 
 # Promises that agree on a topology share its servers and its failovers.
 MAIN = ["sentinels", "cluster", "routes"]
@@ -85,7 +85,7 @@ def taking_turns(function, cells):
 
 
 def is_of_main_job(case):
-    name = ".".join(part.removeprefix("test_") for part in (case.function.__module__, case.function.__name__))
+    name = promise_name(case.function)
     return name in GUARDS or (case.topology.name == "sentinels" and name.partition(".")[0] in MAIN_JOB)
 
 
