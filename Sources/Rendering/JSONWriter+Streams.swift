@@ -4,14 +4,19 @@ import RESP
 /// The layouts for streams. Source: Webdis's json.c, as observed in its replies.
 extension JSONWriter {
     /// Writes `[[id,[field,value,…]],…]` as `[{"id":id,"msg":{field:value,…}},…]`.
+    ///
+    /// A pending entry may have been deleted. XREADGROUP then has nil for its fields, and XCLAIM of Redis 6.2 for the whole entry.
     mutating func messages(_ token: ReplyToken, in bytes: Span<UInt8>, to output: inout [UInt8]) -> Bool {
         guard case .array(let count) = token else { return false }
         output.append(UInt8(ascii: "["))
         for index in 0..<count {
             if index > 0 { output.append(UInt8(ascii: ",")) }
-            guard case .array(2)? = reader.nextValue(in: bytes, depth: 2),
-                case .bulkString(let id)? = reader.nextValue(in: bytes, depth: 3)
-            else { return false }
+            guard let entry = reader.nextValue(in: bytes, depth: 2) else { return false }
+            if entry.isNil {
+                output.append("null" as StaticString)
+                continue
+            }
+            guard case .array(2) = entry, case .bulkString(let id)? = reader.nextValue(in: bytes, depth: 3) else { return false }
             output.append("{\"id\":" as StaticString)
             string(bytes.extracting(id), to: &output)
             output.append(",\"msg\":" as StaticString)
@@ -25,6 +30,7 @@ extension JSONWriter {
     /// Writes the fields of an entry. The values of a repeated field become a list, because most JSON parsers keep only one of
     /// several equal keys. Webdis writes the fields as they come.
     private mutating func fields(_ token: ReplyToken, in bytes: Span<UInt8>, to output: inout [UInt8]) -> Bool {
+        if token.isNil { return value(token, in: bytes, depth: 3, to: &output) }
         guard !rules.isWebdis, case .array(let count) = token, count > 2 else { return fieldsAndValues(token, in: bytes, depth: 3, to: &output) }
         let (start, place) = (output.count, reader)
         if count <= RepeatedFields.fewCount {

@@ -4,8 +4,8 @@ import Bytes
 ///
 /// Webdis has a special layout for a few commands in JSON, and for the first two also in MessagePack. Each one is a case here and
 /// a function of ``JSONWriter``. A reply need not have the expected layout: any other form (`XCLAIM … JUSTID`, `GEORADIUS`
-/// without `WITH…`, a RESP3 map, nil among the messages) is written as it is. Arguments therefore need not be checked, and
-/// nothing is lost.
+/// without `WITH…`, a RESP3 map) is written as it is. Arguments therefore need not be checked, and nothing is lost.
+/// Only the arguments may choose such a form, never the stored data.
 public enum ReplyShape: Equatable, Sendable {
     /// As it is: lists stay lists.
     case plain

@@ -72,6 +72,14 @@ private func shaped(_ command: String, _ reply: Element, rules: RenderRules = Re
         #expect(json(reply, command: "XRANGE").outcome == .renderedWithReplacements)
     }
 
+    @Test("a deleted entry keeps the layout of the others")
+    func deletedEntry() {
+        #expect(
+            shaped("XREADGROUP", [["st", [["1-1", nil], ["2-1", ["a", "1"]]]]])
+                == #"{"XREADGROUP":{"st":[{"id":"1-1","msg":null},{"id":"2-1","msg":{"a":"1"}}]}}"#)
+        #expect(shaped("XCLAIM", [nil, ["2-1", ["a", "1"]]]) == #"{"XCLAIM":[null,{"id":"2-1","msg":{"a":"1"}}]}"#)
+    }
+
     @Test("a summary of pending messages becomes an object")
     func summary() {
         #expect(
@@ -93,12 +101,11 @@ private func shaped(_ command: String, _ reply: Element, rules: RenderRules = Re
     @Test(
         "a reply of another form is left as it is",
         arguments: [
-            ("XCLAIM", ["1-1", "2-1"], #"["1-1","2-1"]"#), ("XRANGE", [["1-1", nil]], #"[["1-1",null]]"#),
-            ("XRANGE", [["1-1", ["f"]]], #"[["1-1",["f"]]]"#), ("XRANGE", [nil], "[null]"), ("XRANGE", 5, "5"),
-            ("XRANGE", [["1-1", ["a", "1"]], ["2-1", nil]], #"[["1-1",["a","1"]],["2-1",null]]"#),
+            ("XCLAIM", ["1-1", "2-1"], #"["1-1","2-1"]"#),
+            ("XRANGE", [["1-1", ["f"]]], #"[["1-1",["f"]]]"#), ("XRANGE", 5, "5"),
             ("XRANGE", [[1, ["f", "v"]]], #"[[1,["f","v"]]]"#), ("XRANGE", [["1-1", ["f", "v"], "more"]], #"[["1-1",["f","v"],"more"]]"#),
             ("XREAD", [["st", nil]], #"[["st",null]]"#), ("XREAD", ["st"], #"["st"]"#),
-            ("XREAD", [["st", [["1-1", nil]]]], #"[["st",[["1-1",null]]]]"#), ("XPENDING", [2, "1-1", "2-1"], #"[2,"1-1","2-1"]"#),
+            ("XPENDING", [2, "1-1", "2-1"], #"[2,"1-1","2-1"]"#),
             ("XPENDING", [2, 1, "2-1", []], #"[2,1,"2-1",[]]"#), ("XPENDING", [2, "1-1", "2-1", ["alice"]], #"[2,"1-1","2-1",["alice"]]"#),
             ("XPENDING", [["1-1", "alice", "1", 1]], #"[["1-1","alice","1",1]]"#),
             ("XPENDING", [2, "a", "b", [["alice", ["2"]]]], #"[2,"a","b",[["alice",["2"]]]]"#),
