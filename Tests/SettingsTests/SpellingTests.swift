@@ -43,13 +43,13 @@ import Testing
             case .shortDuration(let range):
                 let value = Int.random(in: range, using: &random)
                 return ("\(value)us", duration(microseconds: value))
-            case .size(let range):
+            case .size(let range, _):
                 let units = [
                     ("Ki", 1 << 10), ("KiB", 1 << 10), ("Mi", 1 << 20), (" MB", 1 << 20), ("Gi", 1 << 30), ("k", 1000), ("G", 1_000_000_000),
                 ]
                 let (unit, factor) = pick(units.filter { range.lowerBound / $0.1 < range.upperBound / $0.1 } + [("B", 1)])
                 let count = Int.random(in: (range.lowerBound + factor - 1) / factor...range.upperBound / factor, using: &random)
-                return ("\(count * factor)", "\(count)\(unit)")
+                return ("\(count * factor)b", "\(count)\(unit)")
             case .ranges: return ("10.0.0.0/8,::1", pick(["10.0.0.0/8, ::1,", " 10.0.0.0/8 ,::1 , "]))
             case .listeners, .listener: return ("off", anyCase(pick(["off", "false"])))
             case .fileMode: return ("0660", pick(["660", "0o660"]))

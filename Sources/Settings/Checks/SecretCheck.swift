@@ -3,6 +3,8 @@ import Bytes
 
 /// Finds secrets that are not what their author meant. Its messages never hold a secret.
 enum SecretCheck {
+    static func isKeyword(_ text: String) -> Bool { InputText.isKeyword(text) || InputText.boolean(text) != nil || text == "-" }
+
     /// Returns why `secret` may be a mistake; nil if nothing speaks against it.
     ///
     /// - Throws: if it is one for certain. Anybody could guess it.
@@ -25,6 +27,10 @@ enum SecretCheck {
         }
         if ["file:", "env:"].contains(where: bare.lowercased().hasPrefix) {
             return "looks like a reference, but is the secret as it stands; a reference is file: or env: in lower case, in the setting itself"
+        }
+        if isKeyword(bare) {
+            return "looks like a keyword, but is the secret as it stands, and anybody can guess it. To do without a secret, remove it; "
+                + "otherwise write a random secret"
         }
         if InputText.unquoted(text) != nil { return "is in quotes, which are a part of the secret; remove them" }
         if let name = InputText.invisible(in: text) { return "holds \(name), which is a part of the secret; type it again" }

@@ -271,6 +271,12 @@ struct SettingsValidation {
                 let message: String = "the password of rule \(index + 1) is empty, so the user name alone logs in. Write a password behind the colon"
                 errors.append(.gap(resolved.source(of: .httpACL), key: SettingKey.httpACL.path, message))
             }
+            if SecretCheck.isKeyword(password) || InputText.variable(password) != nil {
+                let message: String =
+                    "the password of rule \(index + 1) looks like a keyword or a variable, but is the password as it stands, and anybody can guess it; "
+                    + "write the password itself"
+                errors.append(.warning(resolved.source(of: .httpACL), key: SettingKey.httpACL.path, message))
+            }
             guard SecretCheck.isPath(password) || password.hasPrefix("file:") || password.hasPrefix("env:") else { continue }
             let message = "the password of rule \(index + 1) looks like a path or a reference, but a rule reads no file; write the password itself"
             errors.append(.warning(resolved.source(of: .httpACL), key: SettingKey.httpACL.path, message))

@@ -16,6 +16,8 @@ package final class RuleDocuments {
     private(set) var isClosed = false
     /// The services that are made from documents, by name.
     private(set) var serviceNames: Set<String> = []
+    /// Those of them that a RedisService describes.
+    private(set) var describedServices: Set<String> = []
     /// What Kubernetes has told last.
     package var followed = FollowedObjects()
     private var files = DocumentFiles()
@@ -57,6 +59,7 @@ package final class RuleDocuments {
         var rules = DocumentRules(hosts, pools: pools, unknownPassword: unknownPassword, formerOpenHosts: openHosts)
         (rules.closesAllHosts, rules.closesNewHosts) = (isWaiting, files.hidesDocuments)
         add(objects, to: &rules)
+        describedServices = rules.serviceNames
         rules.addRemainingHosts()
         // In Kubernetes every name can be a host, and documents may still come.
         rules.addHosts(names.isEmpty && isFollowed && rules.serviceNames.isEmpty ? ["redis"] : names, unknownToo: isFollowed)

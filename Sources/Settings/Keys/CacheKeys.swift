@@ -59,10 +59,10 @@ extension Settings {
 
 extension SettingKey {
     package static let cacheKeys = SettingKey(
-        "cache.keys", .texts, default: "", isReloadable: true,
+        "cache.keys", .texts(.keyPattern), default: "", isReloadable: true,
         "Keys that are read from memory until Redis reports a change: config:* for all with that prefix, or whole names; empty for none")
     package static let cacheCommands = SettingKey(
-        "cache.commands", .texts, default: "", isReloadable: true,
+        "cache.commands", .texts(.name), default: "", isReloadable: true,
         "The commands that are cached, such as get,hgetall; empty for all that the guide Hot keys lists")
     package static let cacheMemory = SettingKey(
         "cache.memory", .size(65536...SettingBounds.sizeMax), default: "64mb", isReloadable: true,

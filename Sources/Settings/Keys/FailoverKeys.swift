@@ -32,7 +32,7 @@ extension SettingKey {
         "failover.client_memory", .size(4096...SettingBounds.sizeMax), default: "1mb", isReloadable: false,
         "Maximum memory for the unanswered commands and subscriptions of a client with a connection of its own, kept to repeat them")
     package static let failoverScriptMemory = SettingKey(
-        "failover.script_memory", .size(0...SettingBounds.sizeMax), default: "4mb", isReloadable: false,
+        "failover.script_memory", .size(0...SettingBounds.sizeMax, isZeroSpecial: true), default: "4mb", isReloadable: false,
         "Maximum memory per worker thread for the scripts of SCRIPT LOAD, and as much for those of EVAL, kept to load them into a new master; 0 for none"
     )
     package static let scanRestart = SettingKey(

@@ -68,7 +68,7 @@ extension SettingKey {
         "A secret that allows commands from other networks too, sent as Authorization: Bearer or as the password of AUTH")
 
     package static let adminHosts = SettingKey(
-        "admin.hosts", .texts, default: "", isReloadable: true,
+        "admin.hosts", .texts(.hostName), default: "", isReloadable: true,
         "Further host names by which the admin port may be reached, such as mastergate.example; addresses, localhost and names in .svc, .cluster.local and .internal always work"
     )
 
@@ -77,7 +77,8 @@ extension SettingKey {
 
     static let adminKeys: [SettingKey] = [adminAddress, adminAllow, adminCommandsAllow, adminToken, adminHosts, adminHideKeys]
 
-    package static let clientUser = SettingKey("client.user", .text, default: "", isReloadable: true, "The user name that clients must log in with")
+    package static let clientUser = SettingKey(
+        "client.user", .text(.name), default: "", isReloadable: true, "The user name that clients must log in with")
     package static let clientPassword = SettingKey(
         "client.password", .secret, default: "", isReloadable: true, "The password that Redis and HTTP clients must log in with")
     package static let clientPasswords = SettingKey(
@@ -87,7 +88,7 @@ extension SettingKey {
         "client.allow", flag: "allow", .ranges, default: "", isReloadable: true,
         "The networks from which Redis and HTTP clients may connect; 0.0.0.0/0,::/0 for everyone")
     package static let clientAcceptedGaps = SettingKey(
-        "client.accepted_gaps", .texts, default: "", isReloadable: true,
+        "client.accepted_gaps", .texts(.name), default: "", isReloadable: true,
         "The settings whose warnings about access are turned off, such as client.password for a network that needs no login")
 
     package static let clientLargeReply = SettingKey(

@@ -5,7 +5,7 @@ extension SettingKey {
     package static let httpDatabase = SettingKey(
         "http.database", .integer(0...Int(Int32.max)), default: "0", isReloadable: true, "The Redis database for commands whose URL names none")
     package static let httpDefaultRoot = SettingKey(
-        "http.default_root", .text, default: "", isReloadable: true,
+        "http.default_root", .text(.other), default: "", isReloadable: true,
         "The command that a request for / runs, such as /GET/index.html; empty to answer 403")
     package static let httpWebSockets = SettingKey(
         "http.websockets", .boolean, default: "true", isReloadable: true, "Whether WebSocket clients are served, at /, /.json and /.raw")
@@ -30,10 +30,10 @@ extension SettingKey {
         "http.read_only_get", .boolean, default: "false", isReloadable: true,
         "Whether GET and HEAD requests may run only commands that change nothing")
     package static let httpETagMax = SettingKey(
-        "http.etag_max", .size(0...SettingBounds.sizeMax), default: "64kb", isReloadable: true,
+        "http.etag_max", .size(0...SettingBounds.sizeMax, isZeroSpecial: true), default: "64kb", isReloadable: true,
         "The longest response body that gets an ETag, so that caches can ask whether it has changed; 0 for none")
     package static let httpCompressionMin = SettingKey(
-        "http.compression_min", .size(0...SettingBounds.sizeMax), default: "1kb", isReloadable: true,
+        "http.compression_min", .size(0...SettingBounds.sizeMax, isZeroSpecial: true), default: "1kb", isReloadable: true,
         "The shortest response body that is compressed, if the client accepts gzip; 0 to compress none")
     package static let httpErrorStatus = SettingKey(
         "http.error_status", .boolean, default: "false", isReloadable: true,
@@ -47,7 +47,7 @@ extension SettingKey {
         "A JSON file with further tokens and what each may do, such as {\"TOKEN\": \"+get +set ~app:*\", \"OTHER\": \"readonly\"}, or a tokens.json of serverless-redis-http"
     )
     package static let httpBasePath = SettingKey(
-        "http.base_path", .text, default: "", isReloadable: true,
+        "http.base_path", .text(.other), default: "", isReloadable: true,
         "The path under which everything is served, such as /redis behind a proxy that does not remove it; empty for /")
     package static let httpHealth = SettingKey(
         "http.health", .boolean, default: "false", isReloadable: true, "Whether the HTTP port answers /livez and /readyz too, without a password")

@@ -11,7 +11,7 @@ extension SettingKey {
     package static let httpAllow = SettingKey(
         "http.allow", .ranges, default: "", isReloadable: true, "The networks from which HTTP clients may connect; overrides client.allow")
     package static let httpUser = SettingKey(
-        "http.user", .text, default: "", isReloadable: true, "The user name that HTTP clients must log in with; overrides client.user")
+        "http.user", .text(.name), default: "", isReloadable: true, "The user name that HTTP clients must log in with; overrides client.user")
     package static let httpPassword = SettingKey(
         "http.password", .secret, default: "", isReloadable: true, "The password that HTTP clients must log in with; overrides client.password")
     package static let httpPasswords = SettingKey(

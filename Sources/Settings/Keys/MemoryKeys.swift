@@ -1,6 +1,6 @@
 extension SettingKey {
     package static let memoryMax = SettingKey(
-        "memory.max", .size(0...(1 << 44)), default: "0", isReloadable: true,
+        "memory.max", .size(0...(1 << 44), isZeroSpecial: true), default: "0", isReloadable: true,
         "Maximum memory for the requests and replies of all clients together; above it, large ones wait or are refused, and the largest clients are disconnected. 0 for 70 % of what the process (16 MB) and its caches leave of the container's memory limit, if there is one"
     )
     package static let memoryUnfinished = SettingKey(

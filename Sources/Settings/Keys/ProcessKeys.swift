@@ -15,7 +15,7 @@ extension SettingKey {
         "How many microseconds a thread with many busy clients may wait for more commands, which saves CPU here and in Redis; 0 for the lowest latency"
     )
     package static let spliceMin = SettingKey(
-        "splice_min", .size(0...SettingBounds.sizeMax), default: "128kb", isReloadable: true,
+        "splice_min", .size(0...SettingBounds.sizeMax, isZeroSpecial: true), default: "128kb", isReloadable: true,
         "Strings in replies of about this size or more go to Redis clients without a copy, which saves CPU; not with TLS; 0 for never")
     package static let drainTimeout = SettingKey(
         "drain_timeout", .duration(SettingBounds.optionalWait), default: "10s", isReloadable: true,
@@ -40,9 +40,10 @@ extension SettingKey {
         "daemonize", .boolean, default: "false", isReloadable: false, "Whether the process goes to the background once its ports are open")
     package static let pidFile = SettingKey(
         "pidfile", .path, default: "", isReloadable: false, "The file to which the process ID is written; empty for none")
-    package static let user = SettingKey("user", .text, default: "", isReloadable: false, "The user that the process becomes once its ports are open")
+    package static let user = SettingKey(
+        "user", .text(.name), default: "", isReloadable: false, "The user that the process becomes once its ports are open")
     package static let group = SettingKey(
-        "group", .text, default: "", isReloadable: false, "The group that the process becomes; empty for the user's own")
+        "group", .text(.name), default: "", isReloadable: false, "The group that the process becomes; empty for the user's own")
 
     package static let readiness = SettingKey(
         "readiness", .choice(["auto", "any", "all"]), default: "auto", isReloadable: true,

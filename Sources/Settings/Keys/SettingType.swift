@@ -1,7 +1,22 @@
+/// What a free text stands for. Every text is accepted, so the kind decides only which texts get a warning.
+package enum TextKind: Sendable {
+    /// The name of a user, a command or the like.
+    case name
+    /// A name in the `Host` field of a request.
+    case hostName
+    /// The name in a certificate.
+    case serverName
+    /// A zone, or a range of addresses.
+    case zone
+    /// The name of a key, or a prefix with a star.
+    case keyPattern
+    case other
+}
+
 /// The type of a setting's text.
 package enum SettingType: Equatable, Sendable {
     /// Any text; empty for none.
-    case text
+    case text(TextKind)
     /// The path of a file; empty for none.
     case path
     /// A password, given directly or as `file:PATH` or `env:NAME`; empty for none.
@@ -14,8 +29,8 @@ package enum SettingType: Equatable, Sendable {
     case duration(ClosedRange<Int>)
     /// Microseconds.
     case shortDuration(ClosedRange<Int>)
-    /// Bytes.
-    case size(ClosedRange<Int>)
+    /// Bytes. Unless the setting gives 0 a meaning of its own, 0 is a limit that nothing passes.
+    case size(ClosedRange<Int>, isZeroSpecial: Bool = false)
     /// How far a replica may be behind: a duration or a size.
     case lag
     /// A file mode in octal digits.
@@ -35,7 +50,7 @@ package enum SettingType: Equatable, Sendable {
     /// CIDR ranges and addresses.
     case ranges
     /// Several texts.
-    case texts
+    case texts(TextKind)
     /// Host names as in the `Host` field.
     case hostNames
     /// Several `announced=reachable` (``AddressMap``).

@@ -87,7 +87,7 @@ extension SettingKey {
 
     static func upstreamTLSServerName(_ path: String, _ peers: String) -> SettingKey {
         SettingKey(
-            path, .text, default: "", isReloadable: true,
+            path, .text(.serverName), default: "", isReloadable: true,
             "The name that \(peers) certificates must have; empty for the host name that is connected to")
     }
 

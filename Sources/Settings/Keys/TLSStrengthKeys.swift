@@ -19,11 +19,11 @@ extension SettingKey {
 
     private static func tlsCiphers(_ path: String) -> SettingKey {
         SettingKey(
-            path, .text, default: "ECDHE+AESGCM:ECDHE+CHACHA20", isReloadable: false,
+            path, .text(.other), default: "ECDHE+AESGCM:ECDHE+CHACHA20", isReloadable: false,
             "Ciphers of TLS 1.2, as OpenSSL lists them; by default those with forward secrecy and authenticated encryption")
     }
 
     private static func tlsCiphersuites(_ path: String) -> SettingKey {
-        SettingKey(path, .text, default: "", isReloadable: false, "Cipher suites of TLS 1.3, as OpenSSL lists them; empty for OpenSSL's own")
+        SettingKey(path, .text(.other), default: "", isReloadable: false, "Cipher suites of TLS 1.3, as OpenSSL lists them; empty for OpenSSL's own")
     }
 }

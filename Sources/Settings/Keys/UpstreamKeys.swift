@@ -3,7 +3,7 @@ extension SettingKey {
         "rules", .path, default: "", isReloadable: true,
         "A file or folder of Kubernetes documents (RedisService, RedisDestination, Secret, Service, EndpointSlice) to follow")
     package static let resolve = SettingKey(
-        "resolve", .texts, default: "", isReloadable: true,
+        "resolve", .texts(.other), default: "", isReloadable: true,
         "host:port:address:port: where the servers of a host in the documents are; repeat it for several")
 
     package static let upstream = SettingKey(
@@ -23,7 +23,7 @@ extension SettingKey {
         "sentinel.master_names", flag: "master-name", .masterNames, default: "mymaster", isReloadable: true,
         "The masters to serve, as the sentinels call them; a port without a name leads to the first")
     package static let sentinelUser = SettingKey(
-        "sentinel.user", .text, default: "", isReloadable: true, "The user name for logging in to the sentinels")
+        "sentinel.user", .text(.name), default: "", isReloadable: true, "The user name for logging in to the sentinels")
     package static let sentinelPassword = SettingKey(
         "sentinel.password", .secret, default: "", isReloadable: true, "The password for logging in to the sentinels")
     package static let sentinelOnQuorumLoss = SettingKey(
@@ -51,7 +51,7 @@ extension SettingKey {
         "The longest wait before a new connection to a sentinel")
 
     package static let sentinelRedisUser = SettingKey(
-        "sentinel.redis_user", .text, default: "", isReloadable: true,
+        "sentinel.redis_user", .text(.name), default: "", isReloadable: true,
         "The same as redis.watch_user, for masters that sentinels name; overrides redis.watch_user")
     package static let sentinelRedisPassword = SettingKey(
         "sentinel.redis_password", .secret, default: "", isReloadable: true, "The password of sentinel.redis_user")
@@ -68,10 +68,10 @@ extension SettingKey {
             sentinelResolveTimeout,
         ] + sentinelTLSKeys
 
-    package static let redisUser = SettingKey("redis.user", .text, default: "", isReloadable: true, "The user name for logging in to Redis")
+    package static let redisUser = SettingKey("redis.user", .text(.name), default: "", isReloadable: true, "The user name for logging in to Redis")
     package static let redisPassword = SettingKey("redis.password", .secret, default: "", isReloadable: true, "The password for logging in to Redis")
     package static let redisWatchUser = SettingKey(
-        "redis.watch_user", .text, default: "", isReloadable: true, "A separate user for monitoring the servers; clients never get its rights")
+        "redis.watch_user", .text(.name), default: "", isReloadable: true, "A separate user for monitoring the servers; clients never get its rights")
     package static let redisWatchPassword = SettingKey(
         "redis.watch_password", .secret, default: "", isReloadable: true, "The password of redis.watch_user; empty for redis.user and redis.password")
     package static let redisAddressMap = SettingKey(
@@ -118,7 +118,7 @@ extension SettingKey {
         "Maximum number of connections to Redis, per worker thread and master"
     )
     package static let redisClientName = SettingKey(
-        "redis.client_name", .text, default: "", isReloadable: false, "The name of shared connections in CLIENT LIST; empty for none")
+        "redis.client_name", .text(.name), default: "", isReloadable: false, "The name of shared connections in CLIENT LIST; empty for none")
 
     package static let redisTCPKeepAlive = SettingKey(
         "redis.tcp_keepalive", .duration(SettingBounds.optionalWait), default: "15s", isReloadable: false,

@@ -31,10 +31,14 @@ package struct ResolvedSettings: Sendable {
         for key in SettingKey.all + SettingKey.fileKeys + SettingKey.innerKeys {
             common[key.path] = SettingEntry(key, text: key.defaultText, .standard).value(&errors).map { Entry(value: $0, source: .standard) }
         }
-        for entry in input.entries(&errors) {
+        let entries: [SettingEntry] = input.entries(&errors)
+        for entry in entries {
             guard let value = entry.value(&errors) else { continue }
             if scoped[entry.key.path] == nil { note(entry.key) }
             self[entryOf: entry.key] = Entry(value: value, source: entry.source)
+        }
+        for entry in entries where entry.source == source(of: entry.key) {
+            errors += Misreadings(of: entry, isOfWebdis: entry.source.isFile(named: input.webdisFile)).warnings
         }
         inheritSharedTLS()
         documentedServices = input.documents.serviceNames

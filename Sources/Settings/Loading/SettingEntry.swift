@@ -4,6 +4,8 @@ struct SettingEntry {
     struct Item {
         let text: String
         let source: SettingSource
+        /// Whether only a comma stands between the item and the one before, so that the author may have meant both as one.
+        var followsComma = false
     }
 
     let key: SettingKey
@@ -14,7 +16,7 @@ struct SettingEntry {
     let isSequence: Bool
 
     /// The value, if it was read without a text in between.
-    private var known: SettingValue?
+    private(set) var known: SettingValue?
 
     var isEmpty: Bool { known == nil && (key.type.isList ? items.isEmpty : items.allSatisfy(\.text.isEmpty)) }
 
@@ -36,7 +38,10 @@ struct SettingEntry {
         self.source = source
         isSequence = false
         if key.type.isList {
-            items = texts.flatMap { Self.parts(of: $0, key) }.map { Item(text: $0, source: source) }
+            items = texts.flatMap { text in
+                let hasQuotedItems: Bool = ["[\"", "['"].contains(where: text.filter { !$0.isWhitespace }.hasPrefix)
+                return Self.parts(of: text, key).enumerated().map { Item(text: $1, source: source, followsComma: $0 > 0 && !hasQuotedItems) }
+            }
         } else {
             items = texts.suffix(1).map { Item(text: key.type == .secret ? $0 : InputText.trimmed($0), source: source) }
         }
@@ -76,7 +81,7 @@ struct SettingEntry {
         self.key = key
         self.source = source
         isSequence = true
-        items = sequence.map { Item(text: InputText.trimmed($0.text), source: $0.source) }
+        items = sequence.map { Item(text: InputText.trimmed($0.text), source: $0.source, followsComma: $0.followsComma) }
     }
 
     /// Returns the value. If it is invalid, returns nil and adds an error for each invalid item.
@@ -108,10 +113,6 @@ struct SettingEntry {
         do throws(SettingFault) {
             let value = try key.type.parse(item.text)
             if let flaw { errors.append(.warning(item.source, key: key.path, flaw)) }
-            if !item.text.contains("/"), let range = value.ranges.first, let network = range.likelyNetwork {
-                let message: String = "\(range) is one address. Write \(network) for the network, or \(range)/\(range.prefixLength) for that address"
-                errors.append(.warning(item.source, key: key.path, message))
-            }
             return value
         } catch {
             let cause = flaw ?? (item.text.contains("\t") ? "holds a tab" : nil)

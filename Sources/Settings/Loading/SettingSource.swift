@@ -28,6 +28,13 @@ package enum SettingSource: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
+    func isFile(named name: String?) -> Bool {
+        switch self {
+        case .file(let own, _, _), .wholeFile(let own): own == name
+        case .standard, .environment, .flag: false
+        }
+    }
+
     package var description: String {
         switch self {
         case .standard: "default"

@@ -96,9 +96,10 @@ struct SettingsFile {
         case .scalar(let text): entries.append(SettingEntry(key, text: text, place))
         case .sequence(let nodes):
             var items: [SettingEntry.Item] = []
-            for node in nodes {
+            for (index, node) in nodes.enumerated() {
                 if case .scalar(let text) = node.content {
-                    items.append(SettingEntry.Item(text: text, source: source(node.place)))
+                    let followsComma: Bool = index > 0 && Self.areJoinedByComma(nodes[index - 1], node)
+                    items.append(SettingEntry.Item(text: text, source: source(node.place), followsComma: followsComma))
                 } else {
                     let message = "expected \(key.type.expectation), found \(node.kind) in the list"
                     errors.append(SettingsError(source(node.place), key: key.path, message))
@@ -109,6 +110,12 @@ struct SettingsFile {
             let hint = key.type.isSecret ? "; a secret that begins with #, & or { needs quotes" : ""
             errors.append(SettingsError(place, key: key.path, "expected \(key.type.expectation), found \(node.kind)\(hint)"))
         }
+    }
+
+    /// Returns whether two items stand as in `[a, b]`, which leaves no room for quotes around the first.
+    private static func areJoinedByComma(_ first: YAMLNode, _ second: YAMLNode) -> Bool {
+        let end: Int = first.place.column + (first.text?.unicodeScalars.count ?? 0)
+        return second.place.line == first.place.line && second.place.column <= end + ", ".count
     }
 
     private func source(_ place: YAMLPlace) -> SettingSource { place.inFile(name) }

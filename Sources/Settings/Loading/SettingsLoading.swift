@@ -65,9 +65,11 @@ extension Settings {
         // What is wrong with documents may be the cause.
         guard !errors.hasErrors else { throw SettingsErrors(errors: documents.problems + errors.filter { !$0.isWarning }, files: files) }
         files += resolved.allKeys.filter { $0.type == .path && $0.isReloadable }.compactMap { resolved.text($0) }
+        let bypasses: [SettingsError] = UnnamedListeners(resolved, settings, documents).warnings
         return LoadedSettings(
             settings: settings, resolved: resolved, files: files, documentProblems: documents.problems,
-            warnings: settings.texts(ofWarnings: errors + documents.warnings) + settings.serviceWarnings, awaitsDocuments: documents.isWaiting,
+            warnings: settings.texts(ofWarnings: errors + documents.warnings + bypasses) + settings.serviceWarnings,
+            awaitsDocuments: documents.isWaiting,
             isClosedByDocuments: documents.isClosed, verdicts: documents.verdicts, isInDoubt: documents.isInDoubt)
     }
 
@@ -325,7 +327,7 @@ extension Settings.Gateway {
             hasWebSockets: values[.httpWebSockets].boolean,
             webSocketMessageBytesMax: values[.httpWebSocketMaxMessage].number,
             batchCommandsMax: values[.httpMaxBatch].number,
-            corsOrigins: values[.httpCORSOrigins].texts,
+            corsOrigins: values[.httpCORSOrigins].texts + values[.httpCORSOrigins].texts.compactMap(WebName.withoutDefaultPort),
             allowsJSONP: values[.httpJSONP].boolean,
             hosts: values[.httpHosts].texts,
             isReadOnlyGet: values[.httpReadOnlyGet].boolean,

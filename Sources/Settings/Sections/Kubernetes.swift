@@ -45,13 +45,13 @@ extension SettingKey {
         "kubernetes.watch", flag: "kubernetes", .boolean, default: "false", isReloadable: false,
         "Follow the documents (RedisService, RedisDestination and what they name) at the API server of Kubernetes")
     package static let kubernetesAPI = SettingKey(
-        "kubernetes.api", .text, default: "", isReloadable: false,
+        "kubernetes.api", .text(.other), default: "", isReloadable: false,
         "The API server, such as https://10.96.0.1:443; empty for the one that a pod is told")
     package static let kubernetesFolder = SettingKey(
-        "kubernetes.dir", .text, default: "/var/run/secrets/kubernetes.io/serviceaccount", isReloadable: false,
+        "kubernetes.dir", .text(.other), default: "/var/run/secrets/kubernetes.io/serviceaccount", isReloadable: false,
         "The folder with token, ca.crt and namespace")
     package static let kubernetesNamespaces = SettingKey(
-        "kubernetes.namespaces", .texts, default: "", isReloadable: false,
+        "kubernetes.namespaces", .texts(.name), default: "", isReloadable: false,
         "The namespaces whose documents are followed; empty for the one in kubernetes.dir")
 
     static let kubernetesKeys = [kubernetes, kubernetesAPI, kubernetesFolder, kubernetesNamespaces]

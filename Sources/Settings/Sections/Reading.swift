@@ -66,7 +66,7 @@ extension SettingKey {
         "redis.read_max_lag", .lag, default: "0", isReloadable: true,
         "How far behind the master a replica may be to answer reads: a time such as 5s, or bytes such as 1mb; 0 for no limit")
     package static let redisReadZone = SettingKey(
-        "redis.read_zone", .text, default: "", isReloadable: true,
+        "redis.read_zone", .text(.zone), default: "", isReloadable: true,
         "Prefer servers of this zone (Valkey's availability_zone) or in this address range, such as 10.1.0.0/16; empty for none")
 
     static let redisReadKeys = [redisReadPolicy, redisReadOwnWrites, redisScriptsDeclareKeys, redisReadMaxLag, redisReadZone]

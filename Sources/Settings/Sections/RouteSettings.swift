@@ -50,7 +50,7 @@ extension SettingKey {
     static let innerKeys: [SettingKey] = [hosts]
 
     static let hosts = SettingKey(
-        "hosts", .texts, default: "", isReloadable: false, "Other names: for a service in listen.address, for a pool in documents")
+        "hosts", .texts(.name), default: "", isReloadable: false, "Other names: for a service in listen.address, for a pool in documents")
 
     package static let faults = SettingKey(
         "faults", .faults, default: "", isReloadable: true, "Faults to inject into the answers, to test how clients cope with them")

@@ -8,6 +8,11 @@ enum InputText {
         "\u{200B}": "a zero-width space (U+200B)", "\u{3000}": "a wide space (U+3000)", "\u{FEFF}": "a byte order mark (U+FEFF)",
     ]
 
+    private static let keywords: Set<String> = [
+        "true", "yes", "on", "enable", "enabled", "false", "no", "off", "disable", "disabled", "none", "null", "nil", "undefined", "unset", "nopass",
+        "n/a", "~", "[]", "{}", "<nil>", "<none>", "<no value>", "(null)", "(nil)", "(none)",
+    ]
+
     static func isBlank(_ byte: UInt8) -> Bool { byte == ASCII.space || (0x09...0x0D).contains(byte) }
 
     static func isInvisible(_ scalar: Unicode.Scalar) -> Bool { !scalar.isASCII && invisibles[scalar] != nil }
@@ -64,6 +69,9 @@ enum InputText {
         let plain = { (word: String) in word.utf8.map { $0 == UInt8(ascii: "-") ? UInt8(ascii: "_") : ASCII.lowercased($0) } }
         return words.first { plain($0) == plain(text) }
     }
+
+    /// Returns whether `text` is a word that switches something on or off, or what a template prints for a missing value.
+    static func isKeyword(_ text: String) -> Bool { keywords.contains(text.lowercased()) }
 
     static func boolean(_ text: String) -> Bool? {
         switch text.lowercased() {

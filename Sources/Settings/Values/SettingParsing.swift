@@ -26,7 +26,7 @@ extension SettingType {
             return .number(try within(range, value) { String($0) })
         case .duration(let range): return try number(text, .duration, range)
         case .shortDuration(let range): return try number(text, .shortDuration, range)
-        case .size(let range): return try number(text, .size, range)
+        case .size(let range, _): return try number(text, .size, range)
         case .lag:
             guard let lag = Settings.Lag(text) else { throw expected(text) }
             return .text(lag.text)

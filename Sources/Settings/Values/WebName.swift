@@ -20,6 +20,12 @@ enum WebName {
         return isScheme && isHost(String(text[separator.upperBound...]))
     }
 
+    /// Returns `origin` as a browser sends it, without the default port of its scheme; nil if it has no such port.
+    static func withoutDefaultPort(_ origin: String) -> String? {
+        let isDefault: Bool = [("http://", ":80"), ("https://", ":443")].contains { origin.lowercased().hasPrefix($0) && origin.hasSuffix($1) }
+        return isDefault ? origin.lastIndex(of: ":").map { String(origin[..<$0]) } : nil
+    }
+
     private static func isLetterOrDigit(_ byte: UInt8) -> Bool {
         ASCII.isDigit(byte) || (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte | 0x20)
     }

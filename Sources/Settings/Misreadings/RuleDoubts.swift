@@ -1,0 +1,37 @@
+import Access
+
+/// Finds the rules that a comma has cut in two, and the patterns that lack their star. It shows no text of a rule, which may hold a password.
+struct RuleDoubts {
+    private(set) var all: [String] = []
+
+    init(_ items: [SettingEntry.Item]) {
+        // The last rule before these commas that holds only for some clients.
+        var limited: (number: Int, rule: CommandRule)?
+        for (number, item) in zip(1..., items) {
+            guard let rule = try? CommandRule(parsing: item.text) else { return }
+            if !item.followsComma { limited = nil }
+            if let limited, let lost: String = Self.condition(of: limited.rule, lostBy: rule), Self.grants(rule) {
+                all.append(
+                    "a comma ends rule \(limited.number), so rule \(number) holds without the \(lost) of rule \(limited.number). "
+                        + "If both are one rule, write a space for the comma. "
+                        + "Otherwise write the rules as a list of quoted texts. `mastergate check-config --access` shows who may do what")
+            }
+            if rule.login != nil || rule.range != nil { limited = (number, rule) }
+            let patterns: [[UInt8]] = (rule.keyPatterns ?? []) + (rule.channelPatterns ?? [])
+            if patterns.contains(where: { $0.last == UInt8(ascii: ":") }) {
+                all.append("a pattern of rule \(number) ends in a colon, so it is read as one whole name. Add a * for all names with that prefix")
+            }
+        }
+    }
+
+    private static func condition(of former: CommandRule, lostBy rule: CommandRule) -> String? {
+        guard rule.login == nil else { return nil }
+        if former.login != nil { return "login" }
+        return rule.range == nil ? "network" : nil
+    }
+
+    /// Keys, channels, databases and a user replace those of earlier rules, so they can grant too.
+    private static func grants(_ rule: CommandRule) -> Bool {
+        !rule.allowed.isEmpty || rule.keyPatterns != nil || rule.channelPatterns != nil || rule.databases != nil || rule.redisUser != nil
+    }
+}
