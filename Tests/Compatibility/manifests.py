@@ -93,6 +93,9 @@ def fixed_fields(documents: list[Any]) -> Objects:
     for document in documents:
         kind, metadata = document["kind"], document["metadata"]
         fields = {path: _at(document, path, default) for path, default in FIXED.get(kind, {}).items()}
+        if claims := fields.get("spec.volumeClaimTemplates"):
+            # The API server sets these two itself, whatever the manifest says.
+            fields["spec.volumeClaimTemplates"] = [{key: claim[key] for key in claim if key not in ("apiVersion", "kind")} for claim in claims]
         if document.get("immutable"):
             fields |= {path: document.get(path) for path in ("immutable", "data", "binaryData", "stringData")}
         if kind == "CustomResourceDefinition":
