@@ -22,8 +22,8 @@ if TYPE_CHECKING:
 
 ROOT = Path(__file__).resolve().parents[2]
 RELEASE = "25c6b35"
-LAST_RELEASE = "21de62e3"
-LAST_VERSION = "0.7.0"
+LAST_RELEASE = "508d330f"
+LAST_VERSION = "0.8.0"
 HEADING = "#### The production overlay"
 OVERLAY = "k8s/overlays/production"
 NAMESPACE, PASSWORD = "mastergate", "for-the-test-only"

@@ -100,7 +100,9 @@ spec:
               # components/tls
               - secret: {name: redis-tls, optional: true}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]

@@ -114,7 +114,9 @@ spec:
         - name: common
           configMap: {name: redis-scripts}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]

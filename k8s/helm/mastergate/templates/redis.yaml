@@ -182,7 +182,9 @@ spec:
           configMap: {name: {{ $name }}-redis}
         {{- include "mastergate.secrets" (dict "root" $ "names" (list "redis" "sentinel")) | trim | nindent 8 }}
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
