@@ -276,6 +276,28 @@ def outside_replica(site: Site) -> None:
     assert "the sentinels do not reach" not in Path(master.log).read_text()
 
 
+def replica_without_power(site: Site) -> None:
+    """The master still lists a replica whose node has died, but does not wait for it."""
+    master, replica = site.install(), site.servers[2]
+    pods.run("ip", "-n", replica.network, "link", "set", "eth0", "down")
+    pods.wait("the sentinels to miss it", lambda: all("s_down" in str(each.ask("SENTINEL", "REPLICAS", "mymaster")) for each in site.sentinels))
+    assert replica.full_name in master.ask("INFO", "replication")
+    delete([master])
+    log = Path(master.log).read_text()
+    assert f"{site.servers[1].full_name} has taken over" in log and "after 30 s at the latest" not in log, log
+
+
+def stop_without_handover(site: Site) -> None:
+    """The script says why it has handed nothing over."""
+    master, frozen = site.install(), site.servers[2]
+    os.killpg(frozen.process.pid, signal.SIGSTOP)
+    assert frozen.spawn(["sh", f"{pods.BASE}/scripts/redis-stop.sh"]).wait(60) == 0
+    assert "does not tell its role, so it stops without a handover" in Path(frozen.log).read_text()
+    kill(site.sentinels)
+    delete([master])
+    assert "giving up, because no other server has taken over" in Path(master.log).read_text()
+
+
 def stop_after_a_question(site: Site) -> None:
     """The sentinel asks a replica for its role just before the handover, and would announce the successor while writes still wait."""
 
@@ -388,6 +410,8 @@ TRIALS = [
     only_replicas_are_left,
     quick_update,
     outside_replica,
+    replica_without_power,
+    stop_without_handover,
     stop_after_a_question,
     small_volume,
     busybox,

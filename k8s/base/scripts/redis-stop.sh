@@ -15,7 +15,15 @@ ask_self() { ask_redis 127.0.0.1 "$@"; }
 
 # Tells the sentinels, and those who ask below, that this server is nobody's successor any more. The start script forgets it.
 ask_self CONFIG SET replica-priority 0 >/dev/null || true
-[ "$(ask_self ROLE | head -n 1)" = master ] || exit 0
+WITHOUT_HANDOVER="commands wait until the sentinels have noticed its end, and a successor may lack its last writes"
+case $(ask_self ROLE | head -n 1) in
+master) ;;
+slave) exit 0 ;;
+*)
+    say "this server does not tell its role, so it stops without a handover. If it is the master, $WITHOUT_HANDOVER"
+    exit 0
+    ;;
+esac
 # Whoever is stopped in the same moment has said so by then, and the sentinels, which look when a failover begins, know it.
 sleep 2
 
@@ -68,9 +76,10 @@ listed_replicas() {
 }
 
 # Prints a replica of this server that the sentinel does not reach, as while the DNS tells a new pod's former address.
-# Other replicas than these pods, such as a copy at another site, may be out of reach for good.
+# Other replicas than these pods, such as a copy at another site, may be out of reach for good. So may one whose node has died: a living
+# replica acknowledges every second, and its lag is the time since it has done so.
 unreached_replica() {
-    linked=$(ask_self INFO replication | sed -n 's/^slave[0-9]*:ip=\([^,]*\),.*/\1/p' | tr '\n' ' ')
+    linked=$(ask_self INFO replication | sed -n 's/^slave[0-9]*:ip=\([^,]*\),.*,lag=[0-2][^0-9].*/\1/p' | tr '\n' ' ')
     listed_replicas | awk -v linked=" $linked" -v servers=" $SERVERS" '
         field == "ip" { name = $0 }
         field == "flags" && /s_down|disconnected/ && index(linked, " " name " ") && index(servers, " " name " ") { print name; exit }
@@ -94,14 +103,22 @@ end=$((waiting_end + 10))
 
 # The sentinels could not tell such a replica of its new master. It would fall behind, and could still be promoted in the next failover.
 waited=0
-while unreached=$(unreached_replica) && [ -n "$unreached" ] && [ "$(date +%s)" -lt "$waiting_end" ]; do
+while unreached=$(unreached_replica) && [ -n "$unreached" ]; do
+    if [ "$(date +%s)" -ge "$waiting_end" ]; then
+        say "giving up the wait for $unreached. That replica may fall behind, and writes are lost if a failover promotes it before it has caught up"
+        break
+    fi
     report_wait "the sentinels do not reach $unreached yet" "Writes go on, and the master is handed over after 30 s at the latest."
     sleep 1
     waited=$((waited + 1))
 done
 
 chosen=
-while [ "$(date +%s)" -lt "$end" ]; do
+while :; do
+    if [ "$(date +%s)" -ge "$end" ]; then
+        say "giving up, because no other server has taken over in time. This master stops without a handover, so $WITHOUT_HANDOVER"
+        break
+    fi
     if [ -n "$chosen" ]; then
         hold_writes
         successor=$(other_master)
