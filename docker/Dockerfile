@@ -48,6 +48,6 @@ USER 10001:10001
 EXPOSE 6379 7379 9379
 # The program drains on SIGTERM; nothing is written to the file system.
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=5s --timeout=3s --start-period=10s --retries=3 CMD ["mastergate", "health"]
+HEALTHCHECK --interval=5s --timeout=3s --start-period=10s --retries=3 CMD ["mastergate", "health", "--holding-ok"]
 ENTRYPOINT ["mastergate"]
 CMD ["run"]

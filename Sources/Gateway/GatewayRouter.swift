@@ -21,7 +21,7 @@ public enum GatewayPlan {
     /// Switch to a WebSocket.
     indirect case upgrade(WebSocketStart)
     /// Report whether there is a master, or only that the server is running.
-    indirect case health(asksForMaster: Bool, ResponseFraming)
+    indirect case health(HealthQuestion, ResponseFraming)
 }
 
 /// Turns HTTP requests into commands, in Webdis's grammar.

@@ -156,8 +156,8 @@ public struct HTTPIntake {
         if rules.limitsForwarded, !ClientAddress(head, in: headSpan, peer: peer, rules).isAdmitted(by: rules) {
             return (refuse(head, headSpan, .addressNotAllowed, rules, peer, command), headBytes)
         }
-        if rules.hasHealth, !head.declaresBody, let asksForMaster = HealthQuestion.asksForMaster(head, in: headSpan, rules) {
-            return (planned(.health(asksForMaster: asksForMaster, ResponseFraming(head, in: headSpan, rules)), command), headBytes)
+        if rules.hasHealth, !head.declaresBody, let question = HealthQuestion(head, in: headSpan, rules) {
+            return (planned(.health(question, ResponseFraming(head, in: headSpan, rules)), command), headBytes)
         }
         if let refusal = Self.refusal(of: head, headSpan, peer, rules, &memo) {
             return (refuse(head, headSpan, refusal, rules, peer, command), headBytes)

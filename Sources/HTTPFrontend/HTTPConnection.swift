@@ -368,8 +368,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if isLast { command.endConnection() }
         switch plan {
         case .respond(let answer, let framing): work.backlog.append(.respond(answer, isLast ? framing.closing : framing))
-        case .health(let asksForMaster, let framing):
-            let answer: GatewayAnswer = !asksForMaster ? .alive : context.awaitsDocuments ? .documentsUnknown : pool.isServing ? .ready : .notReady
+        case .health(let question, let framing):
+            let isReady: Bool = pool.isServing || question == .hasMasterOrHolds && pool.awaitsNextMaster
+            let answer: GatewayAnswer = question == .isRunning ? .alive : context.awaitsDocuments ? .documentsUnknown : isReady ? .ready : .notReady
             work.backlog.append(.respond(answer, isLast ? framing.closing : framing))
         case .upgrade(let start): work.backlog.append(.upgrade(start))
         case .ambiguous(let post): work.backlog.append(.settle(post))

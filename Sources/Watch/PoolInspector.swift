@@ -170,7 +170,10 @@ package struct PoolInspector {
     }
 
     /// Returns why `pool` cannot be used; nil if it can.
-    package func outage(of pool: WatchedPool) -> String? {
+    package func outage(of pool: WatchedPool) -> String? { lackOfMaster(in: pool) ?? loginProblem(of: pool) }
+
+    /// Returns why `pool` has no usable master; nil if it has one. Commands wait meanwhile, until the hold ends.
+    package func lackOfMaster(in pool: WatchedPool) -> String? {
         let routes = pool.context.routes
         if routes.holds.contains(.move) { return moveProblem(of: pool) ?? Hold.move.reason }
         if case .unavailable(let reason) = pool.watch.topology.availability { return reason }
@@ -184,7 +187,11 @@ package struct PoolInspector {
                 return "no master of the cluster answers" + (cluster.problem.map { ": \($0)" } ?? "")
             }
         }
-        if !pool.isAnswering { return masterProblem }
+        return pool.isAnswering ? nil : masterProblem
+    }
+
+    private func loginProblem(of pool: WatchedPool) -> String? {
+        guard pool.isAnswering else { return nil }
         let role: ServerRole? = pool.watch.topology.master.flatMap { pool.context.observers[$0.endpoint]?.record.role }
         if role == .undisclosed, pool.context.isPasswordMissing { return pool.context.passwordAdvice }
         return pools.areLinksRefused(of: pool) ? "Redis refuses the login for clients' commands: see \(pool.context.linkCredentials)" : nil

@@ -7,10 +7,11 @@ struct HealthCommand: ParsableCommand {
         commandName: "health", abstract: "Check whether a running Mastergate can serve commands.",
         discussion: "Asks /readyz at the admin port. Exits with 0 if the master is known, confirmed and answering. Otherwise prints the reason.")
     @Flag(help: "Check only that the process responds, regardless of Redis") var live = false
+    @Flag(help: "Succeed too while commands wait for a new master, until failover.hold has ended") var holdingOk = false
     @OptionGroup var admin: AdminOptions
 
     func run() throws {
-        let answer = try admin.ask("GET", live ? "/livez" : "/readyz", timeoutMilliseconds: 3000)
+        let answer = try admin.ask("GET", live ? "/livez" : holdingOk ? "/readyz?holding=ok" : "/readyz", timeoutMilliseconds: 3000)
         // Another port, such as the gateway's, might answer any request with 200.
         guard answer.status == 200, answer.text.hasPrefix(live ? "ok" : "ready") else {
             let isOurs = answer.status == 503

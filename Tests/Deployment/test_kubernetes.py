@@ -6,7 +6,7 @@ Neither `mastergate doctor` nor `mastergate status` may warn of anything in the 
 
 Each scenario gets a cluster of its own. Kubernetes itself, Traefik and the manifests' version of Redis are conda-forge's.
 """
-import collections, glob, json, os, pathlib, re, shutil, tempfile, threading, time
+import collections, concurrent.futures, glob, json, os, pathlib, re, shutil, tempfile, threading, time
 
 import pytest, test_containers as containers, exhaustion, findings, image_contents, kubernetes_ingress, kubernetes_upgrade
 from blocking_redis import Redis
@@ -427,6 +427,38 @@ def chart(cluster):
     run('kubectl', 'delete', 'namespace', space.name)
 
 
+def slow_failover(cluster):
+    """The sentinels have Redis's default timeout. A client that connects each second is never refused, although the master is away for longer."""
+    run('helm', 'install', 'mastergate', os.path.join(ROOT, 'k8s/helm/mastergate'), '--create-namespace', '--wait', '--timeout', '180s',
+        '-n', 'slow', '--set', 'redis.enabled=true,redis.downAfter=30000')
+    password = run('kubectl', '-n', 'slow', 'get', 'secret', 'mastergate-passwords', '-o', 'go-template={{index .data "clients" | base64decode}}')
+    space = Space('slow', password)
+    wait('all sentinels to be heard', lambda: space.status().count('agrees') == 3)
+    address, master = space.address(), space.master_pod()
+
+    def visit():
+        began = time.monotonic()
+        try:
+            return Redis(6379, address, password, 90).command('SET', 'visited', 'yes'), time.monotonic() - began
+        except OSError as error:
+            return repr(error), 0
+
+    # The pod must not come back before the sentinels have replaced it.
+    run('kubectl', 'cordon', *(node.name for node in cluster.nodes))
+    space.kubectl('delete', 'pod', master, '--force', '--grace-period=0')
+    # A write that is on its way when the master dies has an unknown outcome.
+    wait('the loss of the master', lambda: 'mastergate: ready' not in space.status())
+    with concurrent.futures.ThreadPoolExecutor(45) as threads:
+        visits = []
+        for _ in range(45):
+            visits.append(threads.submit(visit))
+            time.sleep(1)
+    replies, longest = collections.Counter(str(each.result()[0]) for each in visits), max(each.result()[1] for each in visits)
+    tell('a new connection each second through a failover: %s, longest wait %.1f s' % (dict(replies), longest))
+    assert set(replies) == {'OK'} and longest > 20 and space.master_pod() != master
+    run('kubectl', 'delete', 'namespace', space.name, '--wait=false')
+
+
 DOCUMENTS = '''
 apiVersion: v1
 kind: Secret
@@ -515,7 +547,7 @@ def play(scenario, images, folder):
         raise
 
 
-@pytest.mark.parametrize('scenario', [demonstration, redis_cluster, chart, rules, components, production_upgrade, ingress])
+@pytest.mark.parametrize('scenario', [demonstration, redis_cluster, chart, slow_failover, rules, components, production_upgrade, ingress])
 def test_scenario(scenario, images, request):
     request.addfinalizer(remove_groups)
     # The path of a socket must be short.

@@ -76,18 +76,21 @@ import Testing
 
     @Test(
         "health checks need no password and accept any host name",
-        arguments: ["/livez", "/readyz", "/redis/livez", "/redis/readyz?x"])
-    func health(target: String) {
+        arguments: [
+            ("/livez", .isRunning), ("/readyz", .hasMaster), ("/redis/livez", .isRunning), ("/redis/readyz?x", .hasMaster),
+            ("/readyz?x&holding=ok", .hasMasterOrHolds), ("/readyz?holding=okay", .hasMaster),
+        ] as [(String, HealthQuestion)])
+    func health(target: String, expected: HealthQuestion) {
         for method in ["GET", "HEAD"] {
             var (intake, command, memo) = (HTTPIntake(), GatewayCommand(), FieldMemo())
             guard
-                case .plan(.health(let asksForMaster, let framing)) = intake.next(
+                case .plan(.health(let question, let framing)) = intake.next(
                     Array("\(method) \(target) HTTP/1.1\r\nHost: 10.0.0.1\r\n\r\n".utf8).span, rules, peer: nil, &memo, into: &command
                 ).0
             else {
                 return #expect(Bool(false), "\(target)")
             }
-            #expect(asksForMaster == target.contains("readyz") && framing.keepAlive && framing.omitsBody == (method == "HEAD"))
+            #expect(question == expected && framing.keepAlive && framing.omitsBody == (method == "HEAD"))
         }
         #expect(taken("POST \(target) HTTP/1.1\r\nHost: gw\r\nContent-Length: 1\r\n\r\nx", rules) == 401)
         #expect(words("GET /livez HTTP/1.1\r\nHost: gw\r\n\r\n", GatewayRules()) == ["livez"])

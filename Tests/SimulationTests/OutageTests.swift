@@ -41,6 +41,27 @@ import Testing
         }
     }
 
+    private func isReadyOrHolding(_ proxy: VirtualProxy, in world: World) -> Bool? {
+        var answer: Bool?
+        proxy.operate { control in Readiness.findHoldingPools(control) { answer = Readiness.problem(control, holding: $0) == nil } }
+        world.timeline.run(for: 10)
+        return answer
+    }
+
+    @Test("a load balancer keeps an instance for as long as it holds commands", arguments: [[:], ["upstream": "redis0"]])
+    func readinessInHold(flags: [String: String]) throws {
+        try withProxy(flags: flags) { world, proxy in
+            for server in world.servers { server.crash() }
+            world.timeline.run(for: Self.holdMilliseconds - 500)
+            #expect(Readiness.problem(proxy.control) != nil && isReadyOrHolding(proxy, in: world) == true)
+            world.timeline.run(for: 1500)
+            #expect(isReadyOrHolding(proxy, in: world) == false)
+            let newcomer = try world.startProxy()
+            world.timeline.run(for: 1000)
+            #expect(isReadyOrHolding(newcomer, in: world) == false, "it has never had a master")
+        }
+    }
+
     @Test("no thread refuses a command after another has reached the master again") func threadsAgree() throws {
         try withProxy(flags: ["upstream": "redis0"]) { world, proxy in
             let clients = (0..<VirtualProxy.workerCount).map { _ in PlainClient(of: proxy, in: world) }

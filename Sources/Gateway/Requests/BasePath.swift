@@ -19,15 +19,29 @@ enum BasePath {
 }
 
 /// Health checks of the server itself (`http.health`). They need no credentials, because a load balancer has none.
-enum HealthQuestion {
-    /// Returns whether the request asks for a master (`/readyz`) or only whether the server is running (`/livez`); nil for any
-    /// other request.
-    static func asksForMaster(_ head: RequestHead, in bytes: Span<UInt8>, _ rules: GatewayRules) -> Bool? {
+public enum HealthQuestion: Sendable {
+    /// `/livez`
+    case isRunning
+    /// `/readyz`
+    case hasMaster
+    /// `/readyz?holding=ok`
+    case hasMasterOrHolds
+
+    /// Nil for any other request.
+    init?(_ head: RequestHead, in bytes: Span<UInt8>, _ rules: GatewayRules) {
         guard head.method == .get || head.method == .head else { return nil }
         var head = head
         if !rules.basePath.isEmpty { _ = BasePath.take(off: &head, in: bytes, rules) }
         let target = bytes.extracting(head.target)
-        let path = target.extracting(first: ByteSearch.firstIndex(of: UInt8(ascii: "?"), in: target) ?? target.count)
-        return path.spells("/livez") ? false : path.spells("/readyz") ? true : nil
+        let pathCount: Int = ByteSearch.firstIndex(of: UInt8(ascii: "?"), in: target) ?? target.count
+        let path = target.extracting(first: pathCount)
+        if path.spells("/livez") {
+            self = .isRunning
+        } else if path.spells("/readyz") {
+            let parameters = [UInt8](target.extracting(droppingFirst: pathCount)).dropFirst().split(separator: UInt8(ascii: "&"))
+            self = parameters.contains { $0.elementsEqual("holding=ok".utf8) } ? .hasMasterOrHolds : .hasMaster
+        } else {
+            return nil
+        }
     }
 }

@@ -102,7 +102,10 @@ final class AdminEndpoint {
     func page(_ path: String, query: String, _ done: @escaping (AdminPage) -> Void) {
         switch path {
         case "/livez": done(AdminPage(status: 200, text: "ok\n"))
-        case "/readyz", "/healthz": done(readiness(of: Self.value("pool", in: query)))
+        case "/readyz", "/healthz":
+            let pool: String? = Self.value("pool", in: query)
+            guard Self.value("holding", in: query) == "ok" else { return done(readiness(of: pool)) }
+            Readiness.findHoldingPools(control) { [self] in done(readiness(of: pool, holding: $0)) }
         case "/status" where query == "format=text":
             StatusFacts.collect(control) { [control] in done(AdminPage(status: 200, text: StatusText.text(control, $0.report))) }
         case "/status":
@@ -132,14 +135,17 @@ final class AdminEndpoint {
     }
 
     /// Returns the readiness of one pool, or of the process if `name` is nil.
-    private func readiness(of name: String?) -> AdminPage {
+    ///
+    /// - Parameter holding: the indexes of pools that count as usable.
+    private func readiness(of name: String?, holding: Set<Int> = []) -> AdminPage {
         guard let name else {
-            let problem = Readiness.problem(control)
+            let problem = Readiness.problem(control, holding: holding)
             let text = problem ?? Readiness.text(despite: control.health.findings)
             return AdminPage(status: problem == nil ? 200 : 503, text: text + "\n")
         }
         guard let pool = control.pools.current.first(where: { $0.name == name }) else { return noSuchPool("no such pool") }
-        let problem = Readiness.problemOfProcess(control) ?? Readiness.problem(of: pool, control)
+        let problemOfPool: String? = holding.contains(pool.context.pool) ? nil : Readiness.problem(of: pool, control)
+        let problem = Readiness.problemOfProcess(control) ?? problemOfPool
         let text = problem ?? Readiness.text(despite: control.health.findings.filter { $0.pool == name })
         return AdminPage(status: problem == nil ? 200 : 503, text: text + "\n")
     }

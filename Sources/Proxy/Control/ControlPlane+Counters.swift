@@ -9,7 +9,7 @@ extension ControlPlane {
         ask(workerMailboxes, question, done)
     }
 
-    private func ask<Answer: Sendable>(
+    func ask<Answer: Sendable>(
         _ workers: [Mailbox<Worker>], _ question: @escaping @Sendable (Worker) -> Answer, _ done: @escaping ([Answer]) -> Void
     ) {
         var answers: [Answer] = []

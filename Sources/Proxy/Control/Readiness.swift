@@ -1,13 +1,16 @@
 import Diagnosis
 import Observability
+import Upstream
 import Watch
 
 /// Whether the process can do its work, and if not, why.
 enum Readiness {
     /// Returns why the process is not ready; nil if as many pools are usable as the setting `readiness` demands.
-    static func problem(_ control: ControlPlane) -> String? {
+    ///
+    /// - Parameter holding: the indexes of pools that count as usable.
+    static func problem(_ control: ControlPlane, holding: Set<Int> = []) -> String? {
         if let problem = problemOfProcess(control) { return problem }
-        let (pools, problems) = (control.pools.current, problems(control))
+        let (pools, problems) = (control.pools.current, problems(control, holding: holding))
         let isReady = control.settings.needsAllPools ? problems.isEmpty : problems.count < pools.count
         return isReady ? nil : problems.joined(separator: "; ")
     }
@@ -25,8 +28,22 @@ enum Readiness {
 
     static func areAllPoolsUsable(_ control: ControlPlane) -> Bool { problemOfProcess(control) == nil && problems(control).isEmpty }
 
-    private static func problems(_ control: ControlPlane) -> [String] {
-        control.pools.current.compactMap { pool in problem(of: pool, control).map { "\(pool.name): \($0)" } }
+    private static func problems(_ control: ControlPlane, holding: Set<Int> = []) -> [String] {
+        let judged: [WatchedPool] = control.pools.current.filter { !holding.contains($0.context.pool) }
+        return judged.compactMap { pool in problem(of: pool, control).map { "\(pool.name): \($0)" } }
+    }
+
+    /// Passes to `done` the indexes of the pools that have lost their master, and whose commands still wait for the next one.
+    ///
+    /// The worker loops count the time of a hold, so the first of them is asked, which is never dormant.
+    static func findHoldingPools(_ control: ControlPlane, _ done: @escaping (Set<Int>) -> Void) {
+        let lacking: [Int] = control.pools.current.filter { control.health.inspector.lackOfMaster(in: $0) != nil }.map(\.context.pool)
+        guard !lacking.isEmpty, let first = control.workerMailboxes.first else { return done([]) }
+        let question: @Sendable (Worker) -> [Int] = { worker in
+            let pools = worker.context.pools
+            return lacking.filter { pools.indices.contains($0) && pools[$0].awaitsNextMaster }
+        }
+        control.ask([first], question) { done(Set($0.joined())) }
     }
 
     /// Returns what a process or pool that is ready says of itself.

@@ -176,6 +176,11 @@ public final class UpstreamPool {
     /// Whether an outage of all that it stands for has outlasted the hold, so that nothing waits for it. A pause has its own limit.
     public var isGivenUp: Bool { hasOutlastedHold(outage) || !topology.isPaused && cluster?.isGivenUp == true }
 
+    /// Whether it has had a master, and commands would still wait for the next one.
+    public var awaitsNextMaster: Bool { hasHadMaster && !isGivenUp }
+
+    private var hasHadMaster: Bool { cluster?.members.contains(where: \.hasHadMaster) ?? (lastRoute != nil) }
+
     func hasOutlastedHold(_ outage: Outage) -> Bool {
         let whole = clusterPool ?? self
         let (hold, now) = (whole.clusterHoldMilliseconds ?? whole.holdMilliseconds, loop.nowMilliseconds)

@@ -83,10 +83,9 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
-          # Slower than a failover (failover.hold, 15 s): meanwhile clients wait here, which is better than being refused
-          # everywhere.
+          # In a failover, clients wait here, which is better than being refused everywhere.
           readinessProbe:
-            httpGet: {path: /readyz, port: admin}
+            httpGet: {path: "/readyz?holding=ok", port: admin}
             periodSeconds: 5
             timeoutSeconds: 2
             failureThreshold: 4

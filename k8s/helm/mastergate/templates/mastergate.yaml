@@ -130,9 +130,9 @@ spec:
             httpGet: {path: /livez, port: admin}
             periodSeconds: 10
             timeoutSeconds: 5
-          # Slower than a failover, during which clients wait here.
+          # In a failover, clients wait here. Images before 0.9.0 ignore the parameter, and have only the threshold for that.
           readinessProbe:
-            httpGet: {path: /readyz, port: admin}
+            httpGet: {path: "/readyz?holding=ok", port: admin}
             periodSeconds: 5
             timeoutSeconds: 2
             failureThreshold: 4
