@@ -16,8 +16,6 @@ package struct NodeFacts: Sendable, Equatable {
     /// Whether it has answered SLOWLOG.
     package var tellsSlowLog = false
     package var isAnswering = false
-    /// Whether it is a replica that gets nothing from its master.
-    package var isCutOff = false
 
     package init(pool: String, address: String, master: String?) { (self.pool, self.address, self.master) = (pool, address, master) }
 }

@@ -15,7 +15,6 @@ public enum WebSocketOpcode: UInt8, Sendable {
 
 /// Why a connection is closed (RFC 6455, section 7.4.1).
 public enum WebSocketCloseCode {
-    public static let normal: UInt16 = 1000
     public static let goingAway: UInt16 = 1001
     public static let protocolError: UInt16 = 1002
     public static let invalidPayload: UInt16 = 1007

@@ -16,7 +16,6 @@ struct ReplyParts {
 
     var count: Int { places.count }
     private(set) var byteCount = 0
-    var isEmpty: Bool { byteCount == 0 }
 
     mutating func append(_ new: UnsafeRawBufferPointer, to part: Int) {
         guard places.indices.contains(part) else { return }

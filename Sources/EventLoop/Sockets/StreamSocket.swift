@@ -154,12 +154,6 @@ public final class StreamSocket: SocketEventHandler {
         if !isListedUnsent { listUnsent(on: loop) }
     }
 
-    /// Makes `bytes` the output of a socket that has none, without a copy.
-    func send(taking bytes: inout ByteBuffer) {
-        swap(&output, &bytes)
-        listUnsent(on: loop)
-    }
-
     /// Requests a `streamDrained` call once everything is sent, however little it is.
     public func reportWhenSent() { madeExtras.isDrainReportDue = true }
 

@@ -158,9 +158,6 @@ public struct RequestLedger: ~Copyable {
     /// The owner of the next reply; nil if none is awaited.
     public var next: Owner? { used > 0 ? ring[head].owner : nil }
 
-    /// The owner of the newest request; nil if none is awaited.
-    public var last: Owner? { used > 0 ? ring[(head &+ used &- 1) & mask].owner : nil }
-
     /// Notes that the next reply is complete, and returns its owner; nil if none was awaited.
     public mutating func removeFirst() -> Owner? {
         guard used > 0 else { return nil }

@@ -31,7 +31,6 @@ public struct WriteHistory: Sendable {
 
     public init() {}
 
-    public var isEmpty: Bool { first == nil }
     /// The pools that the client has written to.
     public var pools: [Int] { entries.map { Int($0.master.pool) } }
 

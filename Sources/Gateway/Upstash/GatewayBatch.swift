@@ -77,20 +77,6 @@ public final class GatewayBatch {
         GatewayCommand(again: Array(written[bytes(of: index)]), database: database, shown, sender: sender)
     }
 
-    /// Returns whether `holds` is true for the name and first argument of every command.
-    public func allCommands(_ holds: (_ name: Span<UInt8>, _ firstArgument: Span<UInt8>) -> Bool) -> Bool {
-        let written = written
-        for index in ends.indices {
-            let request = written.span.extracting(bytes(of: index))
-            var reader = ReplyReader()
-            guard case .array? = reader.next(in: request), case .bulkString(let name)? = reader.next(in: request) else { return false }
-            var second = 0..<0
-            if case .bulkString(let range)? = reader.next(in: request) { second = range }
-            if !holds(request.extracting(name), request.extracting(second)) { return false }
-        }
-        return true
-    }
-
     /// The commands as one transaction (MULTI, all commands, EXEC), with the number of replies to expect.
     public var transaction: (requests: [UInt8], count: Int) { (written, ends.count + 2) }
 }

@@ -18,8 +18,6 @@ public final class KeyRoutes: Sendable, Equatable {
         public let mirrors: [Mirror]
         /// Whether letters of either case match those of the prefix.
         public let ignoresCase: Bool
-        /// Whether it stands for another route whose prefix begins with the same letter in the other case.
-        var isAlias: Bool { name != prefix }
         /// The prefix as it was configured.
         public private(set) var name: [UInt8]
 

@@ -38,8 +38,6 @@ final class LeadAttempt {
         place = shard.signs?.place
     }
 
-    var isOver: Bool { shard == nil }
-
     func begin() {
         let (position, isCluster) = (shard?.signs?.position, shard?.clusterTag != nil)
         advance { lead, now in lead.began(cause, at: position, isCluster: isCluster, now: now) }

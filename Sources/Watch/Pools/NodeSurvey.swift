@@ -100,7 +100,7 @@ package final class NodeSurvey {
         (facts.commandsPerSecond, facts.clients) = (size("instantaneous_ops_per_sec:"), size("connected_clients:"))
         (facts.memoryBytes, facts.memoryBytesMax) = (size("used_memory:"), size("maxmemory:").flatMap { $0 > 0 ? $0 : nil })
         facts.offset = size("master_repl_offset:")
-        if master != nil, information.replication?.isConnected == false { (facts.isCutOff, facts.problem) = (true, "is not connected to its master") }
+        if master != nil, information.replication?.isConnected == false { facts.problem = "is not connected to its master" }
         return facts
     }
 
