@@ -178,7 +178,7 @@ public struct Dispatcher {
         if use.isRerun, pool.access.hasChanged(for: client.identity) { return .accessChanged }
         // If Redis refuses a shared link of this kind, it will refuse this one as well.
         if let refusal = Answer(refusal: pool.sharedLinks.link(carrying: client.state, slot: Int(client.owner.slot))) { return refusal }
-        if link.map({ $0.pool === pool && $0.use == use && !$0.isGone && $0.carries(client) }) != true {
+        if link.map({ $0.pool === pool && $0.role.use == use && !$0.isGone && $0.carries(client) }) != true {
             change(to: nil, client.owner)
             link = pool.dedicatedLinks.link(use, carrying: client.state)
         }

@@ -6,48 +6,6 @@ import Observability
 import RESP
 import Routing
 
-/// The sender of requests on a ``SharedLink``.
-public protocol SharedLinkUser: AnyObject {
-    var replyTaking: ReplyTaking { get }
-    /// Receives bytes of replies, in order. `count` replies end in them, and the last one may be incomplete. The bytes are valid
-    /// during the call only.
-    func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink)
-    /// Lets a user that takes replies singly take up to `countMax` whole ones from the start of `bytes`, none of them an error or a push. It
-    /// may only buffer output meanwhile: another reply always follows by ``received(_:completing:from:)``.
-    func takeLeading(_ bytes: Span<UInt8>, countMax: Int, from link: SharedLink) -> (count: Int, byteCount: Int)
-    /// Returns the socket to which the user sends the bytes of its replies as they are; nil if it needs to see them.
-    func socketForSplicing(from link: SharedLink) -> StreamSocket?
-    /// `count` bytes of the current reply, never its last ones, have gone to that socket.
-    func noteSpliced(_ count: Int)
-    /// The current reply, of which ``received(_:completing:from:)`` has delivered a part, is a large one.
-    func receivesLargeReply(from link: SharedLink)
-    /// The link answers no more requests. `requests` are the verdicts on all of the user's requests in flight, in the order sent.
-    ///
-    /// - Parameter replyHasBegun: whether a part of the first one's reply was delivered.
-    func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink)
-    /// A node of a cluster has answered the user's next request with an error by which it ran nothing.
-    func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink)
-    /// A message that answers nothing has come for ``SharedLink/listener``.
-    func receivedPush(_ message: Span<UInt8>, from link: SharedLink)
-    /// The user's requests in flight, all of them reads, must run on another link, because a command holds up this one.
-    func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink)
-    /// Whether the client has closed its connection, and waits only for what is in flight.
-    var hasEnded: Bool { get }
-    /// A write was not sent, because its client has ended. Nothing more may be sent for that client, or later writes would run without it.
-    func writeWasDropped()
-    /// The link has waited too long for the client to read.
-    func linkGaveUpWaiting(_ link: SharedLink)
-}
-
-extension SharedLinkUser {
-    public func takeLeading(_ bytes: Span<UInt8>, countMax: Int, from link: SharedLink) -> (count: Int, byteCount: Int) { (0, 0) }
-    public func socketForSplicing(from link: SharedLink) -> StreamSocket? { nil }
-    public func noteSpliced(_ count: Int) {}
-    public func writeWasDropped() {}
-    public func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {}
-    public func receivedPush(_ message: Span<UInt8>, from link: SharedLink) {}
-}
-
 /// A link that carries whole requests of many clients, one after another, and gives each client its replies
 /// (``SharedLinkSession``).
 ///
@@ -65,47 +23,41 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     private static let stallMilliseconds = 50
 
     public let state: SessionState
+    /// Changes only when an extra link becomes a regular one.
+    private(set) var role: SharedLinkRole
     /// Whether it is only for clients whose replies are not yet known to be of usual size.
     public let isForNewcomers: Bool
-    /// Nil if it is for one client alone.
-    let group: SharedLinkGroup?
-    /// Whether it is one of the group's ``ExtraLinks``.
-    private var isExtra = false
-    private var backlog = LinkBacklog()
-    /// Nil unless it is for one request or transaction alone.
-    let use: DedicatedUse?
-    public let isDedicated: Bool
-    private var isForRerun: Bool { use?.isRerun == true }
-    /// Whether its only user may have state on it, such as watched keys. Then only that user gives it back.
-    private let isOwn: Bool
     private let confirmsWrites: Bool
     /// Whether Redis clients get each reply alone, because a ``ReplicaRefusal`` ends their connections.
     public let separatesRefusals: Bool
-    /// Whether the ``OffsetSampler`` asks at the end of this turn.
-    private var isSampleDue = false
-    /// What to change in the reply to the one request that the link is for.
-    public var translation: ReplyTranslation? { use?.translation }
     public let pool: UpstreamPool
     public let context: LoopContext
     /// The loop of ``context``.
     let loop: EventLoop
     private let newcomers: NewcomerWindow
     private let clients: ConnectionTable
-    private(set) var link: UpstreamLink? { didSet { if let use, use.countsAsRerun, link == nil { pool.dedicatedLinks.rerunLinkEnded() } } }
+
     public internal(set) var session: SharedLinkSession
+    private var backlog = LinkBacklog()
+    private var timing = ReplyTiming()
+    private var patience = ReaderPatience()
+    private var translations = TranslatedReplies()
+    /// Nil unless a large request is unanswered.
+    private var slices: RequestSlices?
+    /// Writes that make remembered replies outdated.
+    var writes = WritesOnTheWay()
+
+    private(set) var link: UpstreamLink? { didSet { if link == nil, role.use?.countsAsRerun ?? false { pool.dedicatedLinks.rerunLinkEnded() } } }
     private(set) var isRetired = false
     private var hasScripts: Bool
+    /// Whether the ``OffsetSampler`` asks at the end of this turn.
+    private var isSampleDue = false
     /// Whose replies are arriving, since when, and how many bytes of them have come since.
     private var head: (key: UInt64, since: Int, byteCount: Int) = (0, 0, 0)
-    /// Nil unless a reply is awaited that must be translated.
-    private var translations: TranslatedReplies?
-    private var isIdentifying = false
     /// Whether it has ended while its next reply was that of a command that may block.
     private(set) var endedBlocked = false
     /// Whether Redis has ended it because its only client had closed its sending side.
     public private(set) var endedHalfClosed = false
-    /// A large request until it is answered, and how much of it was given to the link.
-    private var large: (bytes: [UInt8], sentBytes: Int)?
     /// When a request was last sent with no other in flight.
     private var busySince = 0
     /// When the oldest unanswered request was sent, or the reply before it arrived.
@@ -114,56 +66,37 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     var nextExaminationAt = 0
     /// The only client of an own link, which waits for it to settle.
     weak var waiter: Router?
-    /// The generation of the route, if it was the server that closed the link.
-    private var closedByServer: UInt64?
     /// The only user of the link, if the server sends it messages that answer nothing.
     var listener: RequestLedger.Owner? { didSet { session.reportsPushes = listener != nil } }
-    /// When reading was paused for a client.
-    private var pausedSince: Int?
-    /// How long other clients have waited in total for clients that did not read.
-    private var patienceSpentMilliseconds = 0
-    private var fullOwner: RequestLedger.Owner?
-    /// One request at a time is timed: when it was sent, and how many replies are left up to its own.
-    private var timedSince = 0
-    private var timedRepliesLeft = 0
-    /// Its name if it is a sample, and its words if it is to be logged.
-    private var timedSample: String?
-    private var timedWords: [String]?
-    private var timedOwner = RequestLedger.Owner(slot: 0, generation: 0)
     /// Whether clients of other pools have used it.
     var servesOtherPools = false
     /// Whether ``RequestCopies`` awaits one of its replies.
     var holdsUpCopies: Bool = false
-    /// Writes that make remembered replies outdated.
-    var writes = WritesOnTheWay()
 
     /// Returns nil while there is no master.
-    init?(
-        _ pool: UpstreamPool, _ context: LoopContext, state: SessionState, mayCallScripts: Bool = false,
-        group: SharedLinkGroup? = nil, isExtra: Bool = false, isOwn: Bool = false, isNew: Bool = false, use: DedicatedUse? = nil
-    ) {
-        (self.isOwn, confirmsWrites) = (isOwn, pool.settings.confirmsWrites)
-        separatesRefusals = pool.settings.confirmsWrites && pool.settings.isDirect
-        (self.use, isDedicated) = (use, use != nil)
-        self.group = group
-        self.isExtra = isExtra
-        isForNewcomers = group?.isForNewcomers ?? false
-        hasScripts = use?.isRerun == true
+    ///
+    /// - Parameter isNew: see ``DedicatedUse/isNew``.
+    init?(_ pool: UpstreamPool, state: SessionState, role: SharedLinkRole, isNew: Bool = false) {
         self.pool = pool
-        self.context = context
+        self.state = state
+        self.role = role
+        confirmsWrites = pool.settings.confirmsWrites
+        separatesRefusals = pool.settings.confirmsWrites && pool.settings.isDirect
+        isForNewcomers = role.group?.isForNewcomers ?? false
+        hasScripts = role.use?.isRerun ?? false
+        context = pool.context
         loop = context.loop
         newcomers = context.newcomers
         clients = context.clients
-        self.state = state
         session = SharedLinkSession(
             kinds: context.kinds, tally: pool.tally, nestingDepthMax: pool.settings.nestingDepthMax,
             discardedBytesMax: pool.settings.client.largeReplyBytes)
         session.observer = context.traffic
         waitingSince = loop.nowMilliseconds
-        if isExtra {
+        if role.isExtra {
             link = pool.links.optionalLink(carrying: state, for: self)
         } else {
-            link = pool.links.link(carrying: state, mayCallScripts: mayCallScripts, isNew: isNew, isShared: !isOwn && !isDedicated, for: self)
+            link = pool.links.link(carrying: state, mayCallScripts: role.mayCallScripts, isNew: isNew, isShared: role.isShared, for: self)
         }
         if link == nil { return nil }
         if translation == .cursor { link?.identifyServer() }
@@ -171,41 +104,46 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
 
     /// Opens an extra link for the clients of `busy`.
     convenience init?(beside busy: SharedLink) {
-        self.init(busy.pool, busy.context, state: busy.state, group: busy.group, isExtra: true)
+        guard let group = busy.role.group else { return nil }
+        self.init(busy.pool, state: busy.state, role: .extra(group))
         backlog = LinkBacklog(like: busy.backlog)
     }
 
     func becameRegular() {
-        isExtra = false
+        if case .extra(let group) = role { role = .regular(group) }
         link?.isOptional = false
     }
+
+    @inline(__always) public var isDedicated: Bool { role.isDedicated }
+    /// What to change in the reply to the one request that the link is for.
+    public var translation: ReplyTranslation? { role.use?.translation }
 
     // MARK: The backlog
 
     @inline(__always) var hasBacklog: Bool { backlog.isFull(session.ledger) }
     @inline(__always) var backlogBytes: Int { backlog.bytes(session.ledger) }
     /// Whether no other link could be better for a client that has used this one.
-    @inline(__always) var isFirstChoice: Bool { !isExtra && !hasBacklog }
+    @inline(__always) var isFirstChoice: Bool { !role.isExtra && !hasBacklog }
     /// Whether its requests wait for replicas, as they would on any other link.
     var awaitsReplicas: Bool { link?.confirmed?.isWaiting ?? false }
 
     /// Returns the link of its group for the next requests of `client`, who has none in flight.
     @inline(__always) func choice(for client: RequestLedger.Owner) -> SharedLink {
-        isFirstChoice ? self : group?.choice(slot: Int(client.slot)) ?? self
+        isFirstChoice ? self : role.group?.choice(slot: Int(client.slot)) ?? self
     }
 
     /// Sets how many requests a client may add whose reply sizes are unknown.
-    public func limitNewcomers() { newcomers.noteQueue(group?.awaitedCount(beside: self) ?? session.ledger.count) }
+    public func limitNewcomers() { newcomers.noteQueue(role.group?.awaitedCount(beside: self) ?? session.ledger.count) }
 
     // MARK: Requests
 
     public var awaitedReplyCount: Int? { session.ledger.count }
-    public var hasOnlyBlockingCommand: Bool { (isOwn || isDedicated) && session.awaitsOnlyBlockingCommand }
+    public var hasOnlyBlockingCommand: Bool { !role.isShared && session.awaitsOnlyBlockingCommand }
 
     public var loginChance: LoginChance {
         guard !isRetired else { return .notNow }
         if session.isBetweenReplies { return .now() }
-        guard isOwn || isDedicated else { return .onNewLink }
+        guard !role.isShared else { return .onNewLink }
         guard mayBeBlocked else { return .afterReplies }
         return waiter?.session.isWatching == true ? .notNow : .afterUnblocking
     }
@@ -227,7 +165,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     public var isGone: Bool { link == nil }
     var isIdle: Bool { session.ledger.isEmpty }
     /// Returns whether nothing was sent or received since `limit`, in monotonic milliseconds.
-    func isUnused(since limit: Int) -> Bool { session.isBetweenReplies && isReady && pausedSince == nil && waitingSince < limit }
+    func isUnused(since limit: Int) -> Bool { session.isBetweenReplies && isReady && !patience.isPaused && waitingSince < limit }
     /// Whether it is settled, so that submitted requests are sent.
     public var isReady: Bool { link?.isReady ?? false }
     /// Whether it is settled with a confirmed master and open to new requests.
@@ -254,20 +192,18 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         for owner: RequestLedger.Owner
     ) {
         let count = isTransaction ? 1 : commandCount
-        if session.ledger.isEmpty { (waitingSince, busySince) = (loop.nowMilliseconds, loop.nowMilliseconds) }
-        if context.watchedKeys != nil { noteWrites(requests, count: count) }
+        willSend(requests, count: count)
         if isTransaction {
             session.ledger.append(owner, transaction: requests, replyCount: commandCount, at: loop.nowMilliseconds)
         } else {
             session.ledger.append(owner, requests, count: count, at: loop.nowMilliseconds)
         }
-        if timedSince == 0, owner != session.ledger.bystander {
-            (timedSince, timedRepliesLeft) = (loop.turnStamp, session.ledger.count)
-            timedOwner = owner
-            if context.accessLog != nil, count == 1 { timedWords = context.shownWords(of: requests.bindMemory(to: UInt8.self).span) }
+        if !timing.isRunning, owner != session.ledger.bystander {
+            timing.begin(for: owner, place: session.ledger.count, now: loop.turnStamp)
+            if context.accessLog != nil, count == 1 { timing.words = context.shownWords(of: requests.bindMemory(to: UInt8.self).span) }
         }
         if context.sampleClock.isDue(among: commandCount) { takeSample(of: requests, count: commandCount, for: owner) }
-        if confirmsWrites, onlyReads, !isOwn, !isDedicated {
+        if confirmsWrites, onlyReads, role.isShared {
             link?.send(reads: requests, count: count)
         } else if link?.addToDueOutput(requests) == false {
             link?.send(requests)
@@ -275,14 +211,20 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         if !onlyReads, !isSampleDue, pool.sampler?.isDue == true { noteForSample(requests) }
     }
 
+    @inline(__always) private func willSend(_ requests: UnsafeRawBufferPointer, count: Int) {
+        if session.ledger.isEmpty { (waitingSince, busySince) = (loop.nowMilliseconds, loop.nowMilliseconds) }
+        if context.watchedKeys != nil { noteWrites(requests, count: count) }
+    }
+
     @inline(never) private func takeSample(of requests: UnsafeRawBufferPointer, count: Int, for owner: RequestLedger.Owner) {
         let sample = context.traffic.sample(requests.bindMemory(to: UInt8.self).span, count: count, of: owner)
-        guard let sample, timedSample == nil, timedWords == nil else { return }
-        (timedSince, timedRepliesLeft, timedOwner, timedSample) = (loop.turnStamp, session.ledger.count, owner, sample)
+        guard let sample, !timing.isAwaited else { return }
+        timing.begin(for: owner, place: session.ledger.count, now: loop.turnStamp)
+        timing.sample = sample
     }
 
     private func noteForSample(_ requests: UnsafeRawBufferPointer) {
-        guard !isOwn, !isDedicated, state.identity == 0, context.kinds.mayWrite(requests.bindMemory(to: UInt8.self).span) else { return }
+        guard role.isShared, state.identity == 0, context.kinds.mayWrite(requests.bindMemory(to: UInt8.self).span) else { return }
         isSampleDue = true
         loop.atTurnEnd(self)
     }
@@ -297,13 +239,9 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Returns whether the server is identified, so that cursors can be checked. If not, asks it; waiting clients are notified afterwards.
     func knowsServer() -> Bool {
         guard let link, link.serverMark == nil else { return true }
-        guard !exchange(&isIdentifying, with: true) else { return false }
+        guard !translations.isIdentifying else { return false }
         link.noteQuestion()
-        begunTranslations.expectIdentification(after: session.ledger.count) { [unowned self] information in
-            isIdentifying = false
-            self.link?.identified(by: information)
-            pool.waiters.wakeLater()
-        }
+        translations.expectIdentification(after: session.ledger.count)
         let question = OwnCommand.encode("INFO", "server")
         submit(question, written: question, for: .nobody)
         return false
@@ -317,26 +255,16 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         let translator = ReplyTranslator(translation, pool) { mark }
         if mark != nil { translator.alias = ScanCursor.mark(of: pool.lastAddress.utf8) }
         guard let sent = translator.request(request) else { return false }
-        begunTranslations.expect(translator, savedBytes: max(0, written.count - sent.count), after: session.ledger.count)
+        translations.expect(translator, savedBytes: max(0, written.count - sent.count), after: session.ledger.count)
         submit(sent, written: written, for: owner)
         return true
     }
 
     private func submit(_ sent: [UInt8], written: [UInt8], for owner: RequestLedger.Owner) {
-        if session.ledger.isEmpty {
-            waitingSince = loop.nowMilliseconds
-            busySince = waitingSince
-        }
-        if context.watchedKeys != nil { written.withUnsafeBytes { noteWrites($0, count: 1) } }
+        written.withUnsafeBytes { willSend($0, count: 1) }
         // If the link is lost, the original request runs again, and its cursor is checked for the next server.
         written.withUnsafeBytes { session.ledger.append(owner, $0, at: loop.nowMilliseconds) }
         link?.send(sent)
-    }
-
-    private var begunTranslations: TranslatedReplies {
-        let begun = translations ?? TranslatedReplies()
-        translations = begun
-        return begun
     }
 
     /// Sends a WAIT or WAITAOF, whose reply goes to `owner`. The link must be ready, used by `owner` only, and between replies.
@@ -366,7 +294,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
 
     /// Takes no more requests, and returns the link to the pool when all replies have arrived.
     public func retire() {
-        guard !isRetired, !isOwn || session.isDisowned else { return }
+        guard !isRetired, !role.isOwn || session.isDisowned else { return }
         isRetired = true
         pool.sharedLinks.retired(self)
         recycleWhenIdle()
@@ -396,15 +324,15 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Applies `redis.command_timeout`. A script or a paused write that holds up nobody may take longer while the master answers the watch.
     func giveUpIfOverdue(now: Int) {
         let limit = pool.settings.redis.commandTimeoutMilliseconds
-        guard limit > 0, !session.ledger.isEmpty, pausedSince == nil, now - waitingSince > limit else { return }
+        guard limit > 0, !session.ledger.isEmpty, !patience.isPaused, now - waitingSince > limit else { return }
         let isAlwaysQuick = translation != nil || session.nextKind == .read || session.nextKind == .plain && !pool.serverIsPaused
-        guard group != nil || isAlwaysQuick || pool.outage.isReportedGone && !mayBeBlocked else { return }
+        guard role.isShared || isAlwaysQuick || pool.outage.isReportedGone && !mayBeBlocked else { return }
         link?.abandon("no reply for \(limit) ms")
     }
 
     /// Returns how one client may be holding up the others; nil if nothing suggests that.
     func suspectedBlockage(now: Int) -> BlockageProbe.Blockage? {
-        guard !session.ledger.isEmpty, pausedSince == nil, isReady, !session.isDisowned, now >= nextExaminationAt else { return nil }
+        guard !session.ledger.isEmpty, !patience.isPaused, isReady, !session.isDisowned, now >= nextExaminationAt else { return nil }
         // Another link would make these reads wait just the same.
         if pool.settings.redis.writes.holdsReads, awaitsReplicas { return nil }
         let lateBefore = now - Self.stallMilliseconds - pool.pace.usualReplyMilliseconds
@@ -422,7 +350,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     // MARK: Replies
 
     public func linkBecameReady(_ link: UpstreamLink) {
-        guard !isExtra else { return }
+        guard !role.isExtra else { return }
         if let waiter {
             waiter.linkOpeningEnded(isReady: true)
         } else if isDedicated || state.identity > 0 {
@@ -451,7 +379,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         backlog.repliesArrived(
             session.ledger.answeredCount &- before.answeredCount, byteCount: before.partialBytes &+ bytes.count &- session.partialBytes)
         followHead(after: bytes.count)
-        if !isExtra { limitNewcomers() }
+        if !role.isExtra { limitNewcomers() }
         if isRetired { recycleWhenIdle() }
     }
 
@@ -463,7 +391,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         guard head.byteCount > 0, head.byteCount &+ session.skippableBytes > pool.settings.client.largeReplyBytes else { return }
         pool.sharedLinks.blockage.sawLargeReplies(for: session.ledger.next ?? .nobody)
         // A write cannot move, so the next one should find another link open.
-        if backlogBytes > Self.longBacklogBytes, isAccepting { group?.makesRoom(beside: self) }
+        if backlogBytes > Self.longBacklogBytes, isAccepting { role.group?.makesRoom(beside: self) }
     }
 
     /// Reports bytes behind the last reply on a link that has just been given back. Nobody else may use that link.
@@ -479,7 +407,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         let span = bytes.bindMemory(to: UInt8.self).span
         var start = offset
         var taking = user?.replyTaking ?? .together
-        if translations != nil {
+        if !translations.isEmpty {
             // A router takes its replies with their ends, and translates them itself.
             if case .together = taking { taking = .singly }
         } else if case .singly = taking, let user {
@@ -491,7 +419,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         switch session.read(span, from: start, taking, trust: trust(for: user)) {
         case .replies(let count, let end, let next):
             let replies = UnsafeRawBufferPointer(rebasing: bytes[start..<end])
-            if translations != nil {
+            if !translations.isEmpty {
                 passTranslated(replies, completing: count, to: user)
             } else {
                 if count > 0 { noteAnswered(count) }
@@ -524,7 +452,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             return next
         case .disownedRead: return byteCount
         case .surplus:
-            context.sawSurplusReply(at: pool, isShared: !isOwn && !isDedicated)
+            context.sawSurplusReply(at: pool, isShared: role.isShared)
             link.abandon("a reply that nobody asked for")
             return nil
         case .failed(let reason):
@@ -534,7 +462,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     }
 
     @inline(never) private func passTranslated(_ bytes: UnsafeRawBufferPointer, completing count: Int, to user: (any FrontConnection)?) {
-        let replacement = translations?.replacement(for: bytes)
+        let replacement = translations.replacement(for: bytes)
         if count > 0 { noteAnswered(count) }
         func pass(_ part: UnsafeRawBufferPointer) { if !part.isEmpty { user?.received(part, completing: count, from: self) } }
         if let replacement { replacement.withUnsafeBytes(pass) } else { pass(bytes) }
@@ -561,7 +489,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         SharedLinkSession.Trust(
             believesDenials: pool.believesDenials, expectsFence: pool.settings.isMoving, awaitsReplicas: pool.awaitsReplicas,
             endsWaits: link?.isUnblocking == true,
-            isClusterNode: pool.settings.isClusterNode, isReplica: pool.settings.isReplica, isShared: !isOwn && !isDedicated,
+            isClusterNode: pool.settings.isClusterNode, isReplica: pool.settings.isReplica, isShared: role.isShared,
             clientTally: otherPool(of: user)?.tally)
     }
 
@@ -572,25 +500,22 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
 
     /// Notes that `count` replies have arrived, one of which may be timed or belong to a large request.
     private func noteAnswered(_ count: Int) {
-        if large != nil { endLarge() }
+        if slices != nil { endLarge() }
         if isDedicated { link?.forgetStreamEnds() }
-        if translations != nil {
-            translations?.answered(count)
-            if translations?.isEmpty == true { translations = nil }
+        if !translations.isEmpty, let information = translations.answered(count) {
+            link?.identified(by: information)
+            pool.waiters.wakeLater()
         }
         if confirmsWrites { link?.confirmed?.answered(count) }
         if context.recentWrites != nil { link?.repliesArrived() }
         if !writes.isEmpty { writes.answered(count, .shared) }
-        guard timedSince != 0 else { return }
-        timedRepliesLeft &-= count
-        guard timedRepliesLeft <= 0 else { return }
-        let microseconds = loop.turnStamp &- timedSince
+        guard let microseconds = timing.answered(count, now: loop.turnStamp) else { return }
         pool.latencies.record(microseconds)
-        if !isOwn, !isDedicated { pool.roundTrip.replyArrived(afterMicroseconds: microseconds) }
-        if servesOtherPools { otherPool(of: clients[timedOwner])?.latencies.record(microseconds) }
-        if timedSample != nil, let name = timedSample.take() { context.traffic.sampleAnswered(name, microseconds: microseconds) }
-        if timedWords != nil, let words = timedWords.take() { context.logTimed(words, microseconds, of: timedOwner) }
-        timedSince = 0
+        if role.isShared { pool.roundTrip.replyArrived(afterMicroseconds: microseconds) }
+        if servesOtherPools { otherPool(of: clients[timing.owner])?.latencies.record(microseconds) }
+        guard timing.isAwaited else { return }
+        if let name = timing.sample.take() { context.traffic.sampleAnswered(name, microseconds: microseconds) }
+        if let words = timing.words.take() { context.logTimed(words, microseconds, of: timing.owner) }
     }
 
     private func noteLargeReply(_ user: (any SharedLinkUser)?) {
@@ -600,13 +525,13 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
 
     private func recycleWhenIdle() {
         guard isRetired, !session.isDisowned, session.isBetweenReplies, let link else { return }
-        pausedSince = nil
+        patience = ReaderPatience()
         link.resumeReading()
         release()
     }
 
     public func linkDrained(_ link: UpstreamLink) {
-        guard largeBytesLeft > 0 else { return pool.waiters.wake() }
+        guard slices?.bytesLeft ?? 0 > 0 else { return pool.waiters.wake() }
         if context.isTurnLong { context.postpone { [weak self] in self?.sendSlice() } } else { sendSlice() }
     }
 
@@ -614,11 +539,12 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
 
     public func linkClosed(_ link: UpstreamLink, reason: LinkEnd) {
         self.link = nil
-        pausedSince = nil
+        patience = ReaderPatience()
         var isAnswer = false
+        var closedByServer: UInt64?
         switch reason {
         case .fenced: break
-        case _ where isExtra: group?.extras.linkFailed()
+        case _ where role.isExtra: role.group?.extras.linkFailed()
         case .handshake(let failure): isAnswer = pool.sharedLinks.refused(self, failure)
         case .lost, .unreachable: break
         }
@@ -628,7 +554,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             if session.ledger.count > NewcomerWindow.usualMax { newcomers.lostBusyLink(now: loop.nowMilliseconds) }
             if session.isBetweenReplies { pool.idle.serverClosedLink(after: loop.nowMilliseconds - waitingSince) }
         }
-        returnRequests(from: link, unsentBytes: unsentBytes(of: link))
+        returnRequests(from: link, unsentBytes: unsentBytes(of: link), closedByServer: closedByServer)
         // It may have awaited nothing but messages.
         listener.flatMap { clients[$0] }?.requestsReturned([], replyHasBegun: false, from: self)
         pool.sharedLinks.retired(self)
@@ -651,7 +577,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         if isLate, session.mayBeBlocked, session.ledger.isOnly(next) { return 0 }
         let heldBytes = link.isHeld ? unsentBytes(of: link) : 0
         guard heldBytes > 0 else { return session.ledger.count }
-        return session.expectsReply(unsentBytes: heldBytes + (translations?.savedBytes ?? 0)) ? session.ledger.count : 0
+        return session.expectsReply(unsentBytes: heldBytes + translations.savedBytes) ? session.ledger.count : 0
     }
 
     /// Ends a disowned link once its server owes no more replies.
@@ -659,7 +585,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         guard let link else { return }
         let unsentBytes = unsentBytes(of: link)
         // A rewritten request that was not sent must not be waited for.
-        let savedBytes = unsentBytes > 0 ? translations?.savedBytes ?? 0 : 0
+        let savedBytes = unsentBytes > 0 ? translations.savedBytes : 0
         guard !session.expectsReply(unsentBytes: unsentBytes + savedBytes) else { return }
         self.link = nil
         link.discard()
@@ -667,7 +593,8 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         pool.sharedLinks.retired(self)
     }
 
-    private func returnRequests(from link: UpstreamLink, unsentBytes: Int) {
+    /// - Parameter closedByServer: the generation of the route, if it was the server that closed the link.
+    private func returnRequests(from link: UpstreamLink, unsentBytes: Int, closedByServer: UInt64? = nil) {
         let mayBeBlocked = session.nextKind == .readBlocksWhenTold
         endedBlocked = session.mayBeBlocked
         endedHalfClosed = link.isHalfClosed
@@ -675,53 +602,46 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         if endedHalfClosed {
             session.observer = nil
         }
-        let isSecondLoss = RecoveryPolicy.isSecondLoss(isRerun: isForRerun, blockedMilliseconds: endedBlocked ? loop.nowMilliseconds - busySince : 0)
+        let busyMilliseconds: Int = loop.nowMilliseconds - busySince
+        let isSecondLoss = RecoveryPolicy.isSecondLoss(isRerun: role.use?.isRerun ?? false, blockedMilliseconds: endedBlocked ? busyMilliseconds : 0)
         let all = session.ended(
             unsentBytes: unsentBytes, isRerun: isSecondLoss, now: loop.nowMilliseconds, ageMax: context.settings.failover.holdMilliseconds,
-            busyMilliseconds: loop.nowMilliseconds - busySince)
+            busyMilliseconds: busyMilliseconds)
         pool.dedicatedLinks.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, closedBy: closedByServer)
         if !writes.isEmpty { writes.lost(.shared) }
-        (large, timedSince, timedSample, timedWords) = (nil, 0, nil, nil)
+        (slices, timing) = (nil, ReplyTiming())
         if servesOtherPools { for lost in all { otherPool(of: clients[lost.owner])?.cluster?.mapIsDoubted(by: pool.index) } }
         for lost in all { clients[lost.owner]?.requestsReturned(link.resuming(lost.requests), replyHasBegun: lost.replyHasBegun, from: self) }
     }
 
-    // MARK: Large requests, which would hold up the loop if copied at once
-
-    /// Bytes that are sent at a time.
-    private static let sliceBytes = 512 << 10
+    // MARK: Large requests
 
     /// Sends `count` large requests, a slice at a time. The link must be ready, and used by `owner` only.
     public func submitLarge(_ requests: [UInt8], count: Int, for owner: RequestLedger.Owner) {
         (waitingSince, busySince) = (loop.nowMilliseconds, loop.nowMilliseconds)
         requests.withUnsafeBytes { noteWrites($0, count: count) }
         session.ledger.adopt(owner, requests, count: count, at: waitingSince)
-        large = (requests, 0)
+        slices = RequestSlices(requests)
         sendSlice()
     }
 
     private func sendSlice() {
-        guard let link, let (bytes, sentBytes) = large, sentBytes < bytes.count, !session.isDisowned else { return }
-        let end = min(bytes.count, sentBytes + Self.sliceBytes)
-        large = (bytes, end)
+        guard let link, !session.isDisowned, let slice = slices?.next() else { return }
         waitingSince = loop.nowMilliseconds
-        bytes.withUnsafeBytes { link.sendSlice(UnsafeRawBufferPointer(rebasing: $0[sentBytes..<end])) }
+        slice.withUnsafeBytes(link.sendSlice)
     }
 
     /// The memory of its requests, in bytes.
     var heldBytes: Int { session.ledger.keptBytes + (link?.unsentBytes ?? 0) }
 
-    /// Bytes of a large request that the link has not received yet.
-    private var largeBytesLeft: Int { large.map { $0.bytes.count - $0.sentBytes } ?? 0 }
-
     /// Returns the bytes of requests that have not reached the kernel.
-    private func unsentBytes(of link: UpstreamLink) -> Int { link.unsentBytes + largeBytesLeft }
+    private func unsentBytes(of link: UpstreamLink) -> Int { link.unsentBytes + (slices?.bytesLeft ?? 0) }
 
     /// Ends a large request that was answered. No other client gets the link: Redis keeps the memory for it, and may not have read all of it.
     private func endLarge() {
-        guard let bytes = large?.bytes, session.ledger.isEmpty else { return }
+        guard let bytes = slices?.bytes, session.ledger.isEmpty else { return }
         spend()
-        large = nil
+        slices = nil
         context.discard(bytes)
     }
 
@@ -730,7 +650,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     private var nextUser: (any SharedLinkUser)? { session.ledger.next.flatMap { context.clients[$0] } }
 
     public func spliceTarget(of link: UpstreamLink) -> SpliceTarget? {
-        SpliceTarget(translations == nil ? nextUser?.socketForSplicing(from: self) : nil, byteCount: session.skippableBytes)
+        SpliceTarget(translations.isEmpty ? nextUser?.socketForSplicing(from: self) : nil, byteCount: session.skippableBytes)
     }
 
     public func link(_ link: UpstreamLink, spliced count: Int) {
@@ -755,22 +675,18 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     private func waitFor(_ owner: RequestLedger.Owner) {
         guard session.ledger.awaits(owner) else { return }
         retire()
-        guard pausedSince == nil else { return }
+        guard !patience.isPaused else { return }
         // Others have waited long enough for slow clients, and do not wait for another one.
-        if patienceSpentMilliseconds > pool.settings.client.outputGraceMilliseconds, !session.ledger.isOnly(owner) {
+        if patience.isSpent(grace: pool.settings.client.outputGraceMilliseconds, now: loop.nowMilliseconds), !session.ledger.isOnly(owner) {
             context.clients[owner]?.linkGaveUpWaiting(self)
             return
         }
-        pausedSince = loop.nowMilliseconds
-        fullOwner = owner
+        patience.begin(for: owner, now: loop.nowMilliseconds)
         link?.pauseReading()
     }
 
     /// Resumes the link after the client has read its output.
-    public func clientDrained(_ owner: RequestLedger.Owner) {
-        guard fullOwner == owner else { return }
-        endPause()
-    }
+    public func clientDrained(_ owner: RequestLedger.Owner) { if patience.reader == owner { endPause() } }
 
     /// Notes that a client has left while awaiting `count` replies.
     public func clientLeft(_ owner: RequestLedger.Owner, awaiting count: Int) {
@@ -784,7 +700,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
 
     public func dropsWrite(ofLast byteCount: Int) -> Bool {
         // A rewritten request has another length on the link than in the ledger.
-        guard translations == nil, large == nil, let owner = session.ledger.owner(ofLast: byteCount), owner != .nobody else { return false }
+        guard translations.isEmpty, slices == nil, let owner = session.ledger.owner(ofLast: byteCount), owner != .nobody else { return false }
         guard let client = clients[owner] else { return true }
         guard client.hasEnded else { return false }
         client.writeWasDropped()
@@ -793,23 +709,18 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
 
     /// Gives up on a client that others have waited for too long.
     func giveUpOnSlowClient(now: Int) {
-        guard let pausedSince, let owner = fullOwner, !session.ledger.isOnly(owner),
-            patienceSpentMilliseconds + now - pausedSince > pool.settings.client.outputGraceMilliseconds
-        else { return }
+        guard let owner = patience.reader, !session.ledger.isOnly(owner) else { return }
+        guard patience.isSpent(grace: pool.settings.client.outputGraceMilliseconds, now: now) else { return }
         endPause()
         context.clients[owner]?.linkGaveUpWaiting(self)
     }
 
-    public func holdBegan() {
-        guard pausedSince != nil else { return }
-        endPause()
-    }
+    public func holdBegan() { endPause() }
 
     private func endPause() {
+        guard let reader = patience.reader else { return }
         waitingSince = loop.nowMilliseconds
-        if let pausedSince, let fullOwner, !session.ledger.isOnly(fullOwner) { patienceSpentMilliseconds += waitingSince - pausedSince }
-        pausedSince = nil
-        fullOwner = nil
+        patience.end(heldUpOthers: !session.ledger.isOnly(reader), now: waitingSince)
         link?.resumeReading()
     }
 
@@ -844,7 +755,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Leaves the link to the client whose traffic holds up the others, and keeps that client apart afterwards. Returns the others whose
     /// reads it has moved; nil if they would find a backlog on every other link too.
     func leaveToNextClient(movingAtMost countMax: Int) -> [RequestLedger.Owner]? {
-        if let group, group.count(where: { $0 !== self && $0.isAccepting }) > 0, !group.makesRoom(beside: self) { return nil }
+        if let group = role.group, group.count(where: { $0 !== self && $0.isAccepting }) > 0, !group.makesRoom(beside: self) { return nil }
         let next = session.ledger.next
         newcomers.sawLargeReply(now: loop.nowMilliseconds)
         nextUser?.receivesLargeReply(from: self)
@@ -860,6 +771,6 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             session.ledger.isAbandoned(context.kinds, dropsWrites: pool.serverIsPaused, { context.clients[$0] != nil })
         else { return }
         release()
-        group?.remove(self)
+        role.group?.remove(self)
     }
 }

@@ -26,7 +26,7 @@ public final class DedicatedLinks {
         guard !use.countsAsRerun || rerunLinkCount < Self.rerunLinksMax else { return nil }
         var carried = state
         carried.name = pool.settings.sharedLinkName
-        let link = SharedLink(pool, pool.context, state: carried, mayCallScripts: !use.isRerun && use.translation == nil, isNew: use.isNew, use: use)
+        let link = SharedLink(pool, state: carried, role: .dedicated(use), isNew: use.isNew)
         if use.countsAsRerun, link != nil { rerunLinkCount += 1 }
         return link
     }

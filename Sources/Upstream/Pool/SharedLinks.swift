@@ -51,7 +51,7 @@ public final class SharedLinks {
         if pool.links.isServerFull, wanted.identity == SessionState.unauthenticated { return .refused(RedisUsers.wantsPassword) }
         var carried = wanted
         carried.name = pool.settings.sharedLinkName
-        groups[index].links[place] = SharedLink(pool, pool.context, state: carried, group: groups[index])
+        groups[index].links[place] = SharedLink(pool, state: carried, role: .regular(groups[index]))
         guard let link = groups[index].links[place], link.isAccepting else { return .waiting }
         return .ready(link)
     }
@@ -134,7 +134,7 @@ public final class SharedLinks {
 
     /// Notes that `link` accepts no more requests, so that the next client gets another one.
     func retired(_ link: SharedLink) {
-        link.group?.remove(link)
+        link.role.group?.remove(link)
         retiredLinks.removeAll { $0.isGone }
         if !link.isGone { retiredLinks.append(link) }
     }

@@ -338,7 +338,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         guard server.hasRoute else { return nil }
         let state = router.group.linkState(for: state, at: server)
         guard isOwn else { return server.sharedLinks.link(carrying: state, slot: Int(owner.slot)).link }
-        let link = SharedLink(server, context, state: state, mayCallScripts: true, isOwn: true, isNew: hasLostLink)
+        let link = SharedLink(server, state: state, role: .own, isNew: hasLostLink)
         if link != nil { hasLostLink = false }
         link?.waiter = router
         if tracking != nil || state.protocolVersion == 3 { link?.listener = owner }
