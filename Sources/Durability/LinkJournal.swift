@@ -128,6 +128,16 @@ public struct LinkJournal: ~Copyable {
     /// Whether more replies will come in a moment.
     public var expectsReplies: Bool { !mayBeSlow && !isBlocked && (entries.count > answeredCount || !pending.isEmpty) }
 
+    /// Holds at the end of each event. Only a build with assertions evaluates any of it.
+    @inline(__always) private func assertInvariants() {
+        assert((0...entries.count).contains(answeredCount), "More entries are answered than there are")
+        assert(answeredCount == 0 || entries[answeredCount - 1].repliesLeft == 0, "An entry counts as answered before its last reply")
+        assert(answeredCount == entries.count || entries[answeredCount].repliesLeft > 0, "An entry would take the reply of the next one")
+        assert(!isBlocked || !pending.isEmpty, "The link is blocked without a request that waits")
+        assert(refused == nil || sorter.isMidRequest, "A refused request has ended without its stand-in")
+        assert(openMark == nil || !sorter.mayInsert, "A batch has ended without its second marker")
+    }
+
     // MARK: Requests
 
     public mutating func submit(_ bytes: UnsafeRawBufferPointer) { pending.append(bytes) }
@@ -145,6 +155,7 @@ public struct LinkJournal: ~Copyable {
         if sorter.mayInsert { endBatch(to: &output, conditions) }
         all.consume(byteCount)
         pending = all
+        assertInvariants()
     }
 
     /// Appends the first requests of `bytes` to `output`, up to one that must wait. Returns how many bytes they have.
@@ -393,6 +404,7 @@ public struct LinkJournal: ~Copyable {
             if isEnd, !isPush { replyEnded(entry, now: now, ticket) }
             start = end
         }
+        assertInvariants()
     }
 
     /// Counts off the whole replies from `start` on that `entry` awaits after the current one. Returns where they end.
@@ -468,6 +480,7 @@ public struct LinkJournal: ~Copyable {
             entries.dropFirst()
             answeredCount -= 1
         }
+        assertInvariants()
     }
 
     // MARK: The end

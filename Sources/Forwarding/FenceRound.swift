@@ -26,7 +26,7 @@ public struct FenceRound<Place: Equatable> {
         var doubts = 0
     }
 
-    private var loops: [Loop]
+    private var loops: [Loop] { didSet { assertInvariants() } }
     /// The place that is open or about to be; nil while closed.
     private var place: Place?
     /// The number of the current round. Links of an older generation are cut.
@@ -35,6 +35,12 @@ public struct FenceRound<Place: Equatable> {
     public private(set) var holds: Set<Hold> = []
 
     public init(loopCount: Int) { loops = Array(repeating: Loop(), count: loopCount) }
+
+    private func assertInvariants() {
+        assert(loops.allSatisfy { $0.served ?? 0 <= generation }, "A loop serves a round that has not begun")
+        assert(
+            haveAllCut || !loops.contains { $0.served == generation }, "A loop serves the new master before all have cut their links to the old one")
+    }
 
     private var haveAllCut: Bool { loops.allSatisfy(\.hasCut) }
 

@@ -75,6 +75,18 @@ public struct RequestLedger: ~Copyable {
 
     public var isEmpty: Bool { count == 0 }
 
+    /// Whether the counts are the sums of the entries. It is for assertions, which must not walk a long ledger for each reply.
+    public var isConsistent: Bool {
+        guard used <= 16 else { return count >= used }
+        var (index, replyCount, byteCount) = (0, 0, 0)
+        while index < used {
+            replyCount += Int(ring[(head + index) & mask].left)
+            byteCount += Int(ring[(head + index) & mask].byteCount)
+            index += 1
+        }
+        return replyCount == count && byteCount == requests.count
+    }
+
     /// Bytes of the kept requests.
     public var keptBytes: Int { requests.count }
 

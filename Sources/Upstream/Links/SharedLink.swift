@@ -118,6 +118,19 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// What to change in the reply to the one request that the link is for.
     public var translation: ReplyTranslation? { role.use?.translation }
 
+    /// Holds at the end of each event. Only a build with assertions evaluates any of it.
+    @inline(__always) private func assertInvariants() {
+        assert(session.ledger.isConsistent, "The counted replies and bytes are not the sums of the ledger's entries")
+        assert(isGone || link?.owner === self, "The replies of a link go to another owner")
+        assert(isGone || session.isDisowned || timing.repliesLeft <= session.ledger.count, "A reply is timed that is not awaited")
+        assert(isGone || session.isDisowned || translations.replyCount <= session.ledger.count, "A translation is left for another reply")
+        assert(isGone || session.isDisowned || slices == nil || role.isDedicated && !isIdle, "A large request is answered, or shares its link")
+        assert(link.map { $0.isGone || $0.isPausedByOwner == patience.isPaused } ?? true, "Reading is not paused exactly while a reader is slow")
+        assert(!patience.isPaused || isRetired || role.isOwn, "New clients may join a link that is paused")
+        assert(!isRetired || role.group?.count { $0 === self } ?? 0 == 0, "A retired link is still in its group")
+        assert(role.isOwn || listener == nil && waiter == nil, "A link that others may get serves one router")
+    }
+
     // MARK: The backlog
 
     @inline(__always) var hasBacklog: Bool { backlog.isFull(session.ledger) }
@@ -209,6 +222,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             link?.send(requests)
         }
         if !onlyReads, !isSampleDue, pool.sampler?.isDue == true { noteForSample(requests) }
+        assertInvariants()
     }
 
     @inline(__always) private func willSend(_ requests: UnsafeRawBufferPointer, count: Int) {
@@ -265,6 +279,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         // If the link is lost, the original request runs again, and its cursor is checked for the next server.
         written.withUnsafeBytes { session.ledger.append(owner, $0, at: loop.nowMilliseconds) }
         link?.send(sent)
+        assertInvariants()
     }
 
     /// Sends a WAIT or WAITAOF, whose reply goes to `owner`. The link must be ready, used by `owner` only, and between replies.
@@ -298,6 +313,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         isRetired = true
         pool.sharedLinks.retired(self)
         recycleWhenIdle()
+        assertInvariants()
     }
 
     /// Gives up the link; replies in flight are discarded. If there are none, the link can be lent again unless it is spent.
@@ -362,6 +378,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
 
     public func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {
         if let whole = session.joined(with: bytes) { return whole.withUnsafeBytes { self.link(link, received: $0) } }
+        defer { assertInvariants() }
         if loop.nowMilliseconds &- waitingSince >= Incident.slowMilliseconds { noteLateReplies() }
         (waitingSince, session.notableReplyBytes) = (loop.nowMilliseconds, context.traffic.notableReplyBytes)
         if holdsUpCopies { pool.waiters.copies.reviewLater() }
@@ -607,6 +624,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         let all = session.ended(
             unsentBytes: unsentBytes, isRerun: isSecondLoss, now: loop.nowMilliseconds, ageMax: context.settings.failover.holdMilliseconds,
             busyMilliseconds: busyMilliseconds)
+        assert(isIdle, "A request has got neither a reply nor a verdict")
         pool.dedicatedLinks.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, closedBy: closedByServer)
         if !writes.isEmpty { writes.lost(.shared) }
         (slices, timing) = (nil, ReplyTiming())
@@ -629,6 +647,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         guard let link, !session.isDisowned, let slice = slices?.next() else { return }
         waitingSince = loop.nowMilliseconds
         slice.withUnsafeBytes(link.sendSlice)
+        assertInvariants()
     }
 
     /// The memory of its requests, in bytes.
@@ -683,6 +702,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         }
         patience.begin(for: owner, now: loop.nowMilliseconds)
         link?.pauseReading()
+        assertInvariants()
     }
 
     /// Resumes the link after the client has read its output.
@@ -722,6 +742,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         waitingSince = loop.nowMilliseconds
         patience.end(heldUpOthers: !session.ledger.isOnly(reader), now: waitingSince)
         link?.resumeReading()
+        assertInvariants()
     }
 
     // MARK: Requests that another client's command holds up

@@ -197,6 +197,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         writes?.abandoned(now: MonotonicClock.nowMilliseconds())
         isOptional = false
         self.owner = owner
+        assertInvariants()
     }
 
     /// Returns what gives the link this `state`; nil if that has another user.
@@ -380,6 +381,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Allows the last commands to a former master.
     func resumeForLastCommands() { socket?.resumeWriting() }
 
+    var isPausedByOwner: Bool { confirmed?.isPausedByOwner ?? !isReading }
     public func pauseReading() { if let confirmed { confirmed.isPausedByOwner = true } else { socket?.pauseReading() } }
     public func resumeReading() { if let confirmed { confirmed.isPausedByOwner = false } else { socket?.resumeReading() } }
 
@@ -474,6 +476,16 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     public func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         if let confirmed, !confirmed.isBypassed { confirmed.received(bytes) } else { receivedReplies(bytes) }
+        assertInvariants()
+    }
+
+    /// Holds at the end of each event. Only a build with assertions evaluates any of it.
+    @inline(__always) private func assertInvariants() {
+        assert((pool.links.all[ObjectKey(self)] == nil) == isGone, "The pool cannot cut exactly the links that have a socket")
+        assert(!isGone || phase == .over || confirmed?.isSettling ?? false, "A link without a socket would take requests")
+        assert(binding.count == 0 || binding.before + binding.count <= repliesToDiscard, "A reply of the owner would be taken for the proxy's")
+        assert(phase != .preparing || repliesToDiscard > 0, "A link waits for a preparation that has been answered")
+        assert(!isUnblocking || reuse == .never, "A link that leads to a former master could be lent again")
     }
 
     /// Handles what the server has sent, once it need not be held any longer.
@@ -649,6 +661,7 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     private func end(_ reason: LinkEnd) {
         guard confirmed?.isSettling != true else { return }
+        defer { assertInvariants() }
         let (reason, wasReady) = (isUnblocking ? LinkEnd.fenced : reason, isReady)
         socket?.close()
         forget()

@@ -72,6 +72,14 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     private var session: ClusterSession { router.session }
     private var tracking: RoutedTracking? { router.connection?.activeTracking }
 
+    /// Holds at the end of each event. Only a build with assertions evaluates any of it.
+    @inline(__always) private func assertInvariants() {
+        assert(entries.indices.allSatisfy { index(of: entries[$0].node) == $0 }, "The replies of one node could overtake each other on two links")
+        assert(entries.allSatisfy { $0.link.pool.index == $0.node }, "A link leads to another node than its entry")
+        assert(entries.allSatisfy { $0.link.role.isOwn ? $0.isOwn : $0.link.role.isShared && !$0.isOwn }, "A link has another role than its entry")
+        assert(!isRerunning || usesOwn, "A read that may end its link would run on a shared one")
+    }
+
     func move(to pool: UpstreamPool) {
         endRerun()
         self.pool = pool
@@ -308,6 +316,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             let entry = entries[index]
             // A reply on another link could overtake the awaited ones.
             guard session.awaitedCount(of: node) == 0 else { return false }
+            assert(!entry.link.session.ledger.awaits(owner), "A reply is awaited on a link that its router gives up")
             // It may watch keys.
             if entry.isOwn { entry.link.spend() }
             tracking?.linkWasLost(hasTracked: entry.isTracking)
@@ -322,6 +331,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         server.waiters.remove(router)
         lastNumber += 1
         entries.append(Entry(node: node, link: link, isOwn: isOwn, number: lastNumber, database: link.state.database))
+        assertInvariants()
         return link.isReady && canSend(to: node)
     }
 
@@ -372,6 +382,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         if server !== pool { server.tally.sentRun(count, reads: mayWrite ? 0 : count) }
         if mayWrite, let client = router.client { context.writes.sent(requests, of: client, to: server) }
         link.submit(requests, count: count, isTransaction: false, onlyReads: !mayWrite, for: owner)
+        assertInvariants()
     }
 
     func hasWritten(to node: ClusterMap.Node) -> Bool { router.client.map { context.writes[$0].pools.contains(node) } ?? false }
@@ -526,6 +537,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         session.returned(requests, replyHasBegun: replyHasBegun, from: entry.node, now: context.loop.nowMilliseconds)
         mapIsDoubted(by: link.pool.index)
         router.sent()
+        assertInvariants()
     }
 
     // MARK: In the loop's table
