@@ -52,7 +52,7 @@ struct BatchRunner {
             start += bytes.count
         }
         var answer = Dispatcher.Answer.needsDedicatedLink
-        if !pool.serverIsPaused, pool.transactions.includes(identity), let whole, whole.commandCount == count {
+        if !pool.writesWait, pool.transactions.includes(identity), let whole, whole.commandCount == count {
             answer = client.dispatcher.link(for: requests.span, .transaction(count), reads: whole.readCount, at: pool, for: seen)
         }
         switch answer {

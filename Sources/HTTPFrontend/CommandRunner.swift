@@ -61,10 +61,10 @@ struct CommandRunner {
             isInline: false)
         let known = Request(frame, in: request, context.kinds)
         let (kind, seen) = (known.kind, seen(as: identity, database: command.database))
-        if pool.cluster != nil { context.run.set(known) }
-        guard kind == .read || kind == .plain && !pool.serverIsPaused, !command.isLarge, !command.isRerun else { return place(command, known, seen) }
+        if pool.serverGroup != nil { context.run.set(known) }
+        guard kind == .read || kind == .plain && !pool.writesWait, !command.isLarge, !command.isRerun else { return place(command, known, seen) }
         if kind == .read, let hotKeys = pool.hotKeys(of: client.service), let isDone = answer(command, frame, from: hotKeys, seen) { return isDone }
-        let hasMore = pool.cluster != nil && client.inputCount > 0
+        let hasMore = pool.serverGroup != nil && client.inputCount > 0
         let answer = client.dispatcher.link(for: request, .commands(1), reads: kind == .read ? 1 : 0, hasMore: hasMore, at: pool, for: seen)
         guard case .ready(let link) = answer, !link.isDedicated else { return send(command, kind, by: answer, seen) }
         share(command.arguments, command.presentation, kind, on: link)
@@ -134,7 +134,7 @@ struct CommandRunner {
         if kind == .scan, !command.isLarge, !command.isRerun { return scan(command, seen) }
         let translation = kind == .eval && UpstashCommand.isScan(request) ? .cursor : kind.translation
         let script = kind.callsScript && translation == nil && !command.isLarge ? ShortScripts.Name(request.extracting(known.frame.second)) : nil
-        let isShared = kind.isShareable(blocks: kind.blocks(request), serverIsPaused: pool.serverIsPaused)
+        let isShared = kind.isShareable(blocks: kind.blocks(request), writesWait: pool.writesWait)
         let (answer, before): (Dispatcher.Answer, Int)
         before = client.inFlight.count
         if !command.isLarge, !command.isRerun, isShared || script.map({ pool.mayShare($0, as: seen.identity) }) == true {
@@ -245,7 +245,7 @@ struct CommandRunner {
         let isAlone = client.inFlight.isEmpty
         guard isAlone || !client.sending.isSharedTransaction else { return false }
         client.sending.isSharedTransaction = false
-        if let token = shown.batch?.presentation.syncToken ?? shown.syncToken { pool.cluster?.heed(syncToken: token, of: client.owner) }
+        if let token = shown.batch?.presentation.syncToken ?? shown.syncToken { pool.serverGroup?.heed(syncToken: token, of: client.owner) }
         identity = self.identity(of: shown)
         guard identity == 0, !client.sending.isServed else { return nil }
         switch pool.access.verdictOnNewcomers() {

@@ -163,7 +163,7 @@ struct Responder {
         let http = http
         http.scratch.removeAll(keepingCapacity: true)
         if let status = write(&http.scratch) { http.meter.count(status, format.map(LoopCounters.HTTPFormat.init) ?? .own, of: client) }
-        if shown?.isUpstash == true, let token = client.pool.cluster?.syncToken(of: client.owner) { Self.put(token, into: &http.scratch) }
+        if shown?.isUpstash == true, let token = client.pool.serverGroup?.syncToken(of: client.owner) { Self.put(token, into: &http.scratch) }
         if let socket = client.socket {
             // The kernel takes most of a large response at once, so that there is little to copy.
             http.scratch.withUnsafeBytes { if $0.count > Self.copiedBytesMax { socket.sendNow($0) } else { socket.send($0) } }

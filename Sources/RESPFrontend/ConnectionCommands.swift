@@ -140,7 +140,7 @@ struct ConnectionCommands {
         if client.refusesDespiteLink { return sender.refuseIfOverdue(1) }
         let bytes = [UInt8](request)
         let answer =
-            pool.cluster?.answer(to: greeting, bytes, as: identity)
+            pool.serverGroup?.answer(to: greeting, bytes, as: identity)
             ?? pool.greetingReplies.answer(to: greeting, bytes, as: identity, isForGroup: false)
         return switch answer {
         case .reply(let reply): give(reply)

@@ -65,7 +65,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     private static func newSession(_ service: LoopService) -> ClientSession {
         // Injected delays run at the same time only for commands that are sent at once.
-        ClientSession(service.sessionRules, isProven: service.pool.cluster?.hasFaults == true)
+        ClientSession(service.sessionRules, isProven: service.pool.serverGroup?.hasFaults == true)
     }
 
     var context: LoopContext { pool.context }
@@ -79,7 +79,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var router: Router? { pool.context.routers[owner] }
 
     /// The servers for which its requests are planned; nil if they are not.
-    @inline(__always) var group: ServerGroup? { pool.cluster ?? (router?.state.isEmpty == false ? pool.group : nil) }
+    @inline(__always) var group: ServerGroup? { pool.serverGroup ?? (router?.state.isEmpty == false ? pool.group : nil) }
     var own: OwnLink? {
         get { slowPath?.own }
         set { if newValue !== own { begunSlowPath.own = newValue } }
@@ -345,7 +345,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         let span = bytes.bindMemory(to: UInt8.self).span
         let context = pool.context
         var offset = 0
-        (session.serverIsPaused, session.isOverdue) = (pool.serverIsPaused, slowPath?.refusal != nil)
+        (session.writesWait, session.isOverdue) = (pool.writesWait, slowPath?.refusal != nil)
         let (ownBefore, isWhole) = (session.ownAwaitedCount, !session.isMidRequest)
         defer {
             context.rates?.chargeSent(to: owner, upTo: context.counters.commands &+ session.ownAwaitedCount, now: context.loop.nowMilliseconds)
@@ -495,13 +495,13 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             return close(reason)
         }
         leaveSharedLink(returning: requests.count)
-        requeue(requests, lostAt: pool.cluster == nil ? link.pool : nil)
+        requeue(requests, lostAt: pool.serverGroup == nil ? link.pool : nil)
     }
 
     func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) {
         guard link === dispatcher.link, socket != nil else { return }
         leaveSharedLink(returning: reads.count)
-        runAgain(reads, after: pool.cluster == nil ? link.pool : nil)
+        runAgain(reads, after: pool.serverGroup == nil ? link.pool : nil)
     }
 
     private func leaveSharedLink(returning count: Int) {

@@ -44,12 +44,12 @@ struct RequestSender {
     ) -> StepResult {
         let count = unit.count
         if client.refusesDespiteLink { return refuseIfOverdue(count) }
-        if binding.isPlanned, client.session.window.expectsLargeReplies || pool.cluster == nil {
+        if binding.isPlanned, client.session.window.expectsLargeReplies || pool.serverGroup == nil {
             return route(requests, by: router(), count: count, hasMore: hasMore)
         }
         let (seen, isRerun) = (seen(with: client.session.state), client.session.isRerunning)
         let answer =
-            isRerun && pool.cluster == nil
+            isRerun && pool.serverGroup == nil
             ? client.dispatcher.dedicatedLink(DedicatedUse(isRerun: true), at: pool, for: seen)
             : client.dispatcher.link(for: requests.bindMemory(to: UInt8.self).span, unit, reads: reads, at: pool, for: seen)
         guard case .ready(let link) = answer else { return route(requests, by: answer, count: count, hasMore: hasMore) }
@@ -69,8 +69,9 @@ struct RequestSender {
     func call(_ script: ShortScripts.Name, _ kind: CommandKind, _ request: UnsafeRawBufferPointer) -> StepResult {
         let (before, pool) = (client.session.inFlight, pool)
         let isShared = client.refusal == nil && pool.mayShare(script, as: client.session.state.identity)
-        guard isShared || before == 0 || pool.cluster != nil else { return .waits }
-        let result = isShared ? share(request, .script, reads: 0) : pool.cluster != nil ? route(request, hasMore: false) : useOwnLink(endsHere: true)
+        guard isShared || before == 0 || pool.serverGroup != nil else { return .waits }
+        let result =
+            isShared ? share(request, .script, reads: 0) : pool.serverGroup != nil ? route(request, hasMore: false) : useOwnLink(endsHere: true)
         let isSent = client.session.inFlight > before
         if isSent, client.dispatcher.link != nil { pool.tally.recountWrite(as: kind) }
         if isSent || client.session.isPinned { pool.shortScripts.called(script, by: client.owner, after: before, now: pool.context.loop.turnStamp) }
@@ -80,7 +81,7 @@ struct RequestSender {
     /// Sends a request whose reply is translated: a scan over the shared link, any other over a link for itself.
     func translate(_ translation: ReplyTranslation, _ request: [UInt8]) -> StepResult {
         if client.refusesDespiteLink { return refuseIfOverdue(1) }
-        if pool.cluster != nil {
+        if pool.serverGroup != nil {
             context.run.read(request.span, context.kinds)
             return request.withUnsafeBytes { route($0, hasMore: false) }
         }

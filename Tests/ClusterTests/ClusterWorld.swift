@@ -154,7 +154,7 @@ final class ClusterWorld: ClusterLinks, AnswersAsBytes {
     func submit(_ request: [UInt8]) {
         guard !isOver, let frame = RequestScanner.wholeRequest(request.span, limits: RESPLimits()) else { return }
         let kind = CommandKinds.standard.kind(of: request.span.extracting(frame.name), second: request.span.extracting(frame.second))
-        if keepsOwnLinks || ![.multi, .exec, .discard].contains(kind) && !kind.isShareable(serverIsPaused: false) { usesOwnLinks = true }
+        if keepsOwnLinks || ![.multi, .exec, .discard].contains(kind) && !kind.isShareable(writesWait: false) { usesOwnLinks = true }
         session.submit(request, options, now: now)
     }
 

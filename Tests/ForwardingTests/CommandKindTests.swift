@@ -23,9 +23,9 @@ import Testing
 
     enum Placement { case shared, exclusive, last }
 
-    private func placement(_ line: String, serverIsPaused: Bool = false) -> Placement {
+    private func placement(_ line: String, writesWait: Bool = false) -> Placement {
         let kind = kind(line)
-        if kind.isShareable(blocks: kind.blocks(request(line).span), serverIsPaused: serverIsPaused) { return .shared }
+        if kind.isShareable(blocks: kind.blocks(request(line).span), writesWait: writesWait) { return .shared }
         return kind.leavesLinkCleanAlone ? .exclusive : .last
     }
 
@@ -66,8 +66,8 @@ import Testing
 
     @Test("while the server pauses writes, only reads are shared")
     func paused() {
-        for line in ["GET k", "XREAD STREAMS s 0"] { #expect(placement(line, serverIsPaused: true) == .shared) }
-        for line in ["SET k v", "PUBLISH c m", "XREADGROUP GROUP g c STREAMS s >"] { #expect(placement(line, serverIsPaused: true) == .exclusive) }
+        for line in ["GET k", "XREAD STREAMS s 0"] { #expect(placement(line, writesWait: true) == .shared) }
+        for line in ["SET k v", "PUBLISH c m", "XREADGROUP GROUP g c STREAMS s >"] { #expect(placement(line, writesWait: true) == .exclusive) }
     }
 
     @Test("INFO runs on its own link to correct the client count, and the link can be used again afterwards", arguments: ["INFO", "info server"])

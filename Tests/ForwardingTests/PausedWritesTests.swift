@@ -24,7 +24,7 @@ import Testing
     @Test("a client that has its link for a pause sends no write that a failover could not send again")
     func keptForFailover() {
         var session = sessionWithLittleMemory()
-        session.serverIsPaused = true
+        session.writesWait = true
         #expect(session.next(write) == .needLink(end: write.count))
         session.pinned()
         #expect(sendPipeline(&session) == 12)
@@ -37,12 +37,12 @@ import Testing
     @Test("a client without state returns to the shared link after one round trip", arguments: [true, false])
     func returnsToSharedLink(isLinkReadyInPause: Bool) {
         var session = sessionWithLittleMemory()
-        session.serverIsPaused = true
+        session.writesWait = true
         session.pinned()
-        session.serverIsPaused = isLinkReadyInPause
+        session.writesWait = isLinkReadyInPause
         let sentCount = sendPipeline(&session)
         #expect(sentCount == (isLinkReadyInPause ? 12 : 11))
-        session.serverIsPaused = false
+        session.writesWait = false
         for _ in 0..<sentCount {
             #expect(sendPipeline(&session) == 0)
             session.answered(ok)
@@ -54,7 +54,7 @@ import Testing
     func streamed() {
         var session = sessionWithLittleMemory()
         let beginning = Array(request("SET k " + String(repeating: "x", count: 100_000))[..<70_000])
-        session.serverIsPaused = true
+        session.writesWait = true
         session.pinned()
         #expect(sendPipeline(&session) == 12)
         #expect(session.next(beginning) == .wait)
@@ -67,10 +67,10 @@ import Testing
     @Test("a client that stays on its link for large replies sends whole pipelines once it has caught up")
     func limitEndsDespiteLargeReplies() {
         var session = sessionWithLittleMemory()
-        session.serverIsPaused = true
+        session.writesWait = true
         session.pinned()
         for (isPaused, expectedCount) in [(true, 12), (false, 40)] {
-            session.serverIsPaused = isPaused
+            session.writesWait = isPaused
             session.window.sawLargeReply()
             #expect(sendPipeline(&session) == expectedCount)
             for _ in 0..<expectedCount {
@@ -84,7 +84,7 @@ import Testing
         var session = sessionWithLittleMemory()
         session.runs("CLIENT NO-EVICT on")
         for (isPaused, expectedCount) in [(false, 40), (true, 12), (false, 40)] {
-            session.serverIsPaused = isPaused
+            session.writesWait = isPaused
             #expect(sendPipeline(&session) == expectedCount)
             for _ in 0..<expectedCount {
                 session.answered(ok)

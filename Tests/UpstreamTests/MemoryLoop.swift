@@ -29,9 +29,9 @@ final class MemoryLoop {
             context.knownLinkIDs.append(KnownLinkIDs())
         }
         servers = context.pools.prefix(3).map(MemoryServer.init)
-        routed.leadToCluster()
+        routed.leadToGroup()
         let routes = KeyRoutes([.init(prefix: Array("b:".utf8), pool: 1, removesPrefix: false), .init(prefix: [], pool: 0, removesPrefix: false)])
-        routed.cluster?.rulesChanged(RoutingRules(routes, hasReplicas: hasReplica))
+        routed.serverGroup?.rulesChanged(RoutingRules(routes, hasReplicas: hasReplica))
         if hasReplica {
             let replica = ReadServers.Replica(node: 2, isConnected: true, coveredUntil: 1)
             context.pools[0].readServersChanged(ReadServers(.preferReplica, isConsistent: true, replicas: [replica]))

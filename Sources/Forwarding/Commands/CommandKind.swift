@@ -117,13 +117,13 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
     ///
     /// - Parameters:
     ///   - blocks: whether the request may block, as far as its arguments are known.
-    ///   - serverIsPaused: whether writes are blocked, so that other clients must not wait for one.
-    public func isShareable(blocks: Bool = true, serverIsPaused: Bool) -> Bool {
+    ///   - writesWait: whether writes are blocked, so that other clients must not wait for one.
+    public func isShareable(blocks: Bool = true, writesWait: Bool) -> Bool {
         switch self {
         case .read: true
-        case .plain, .exec, .discard, .unwatch: !serverIsPaused
+        case .plain, .exec, .discard, .unwatch: !writesWait
         case .readBlocksWhenTold: !blocks
-        case .blocksWhenTold: !blocks && !serverIsPaused
+        case .blocksWhenTold: !blocks && !writesWait
         default: false
         }
     }

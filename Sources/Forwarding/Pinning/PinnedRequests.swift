@@ -9,7 +9,7 @@ struct PinnedRequests {
     private let binding: Binding
     private let protocolVersion: Int
     private let isRerunning: Bool
-    private let serverIsPaused: Bool
+    private let writesWait: Bool
     private let window: PipelineWindow
     private var pin: Pin { Pin(record: record) }
 
@@ -19,7 +19,7 @@ struct PinnedRequests {
         rules = session.rules
         protocolVersion = session.state.protocolVersion
         isRerunning = session.isRerunning
-        serverIsPaused = session.serverIsPaused
+        writesWait = session.writesWait
         window = session.window
     }
 
@@ -140,7 +140,7 @@ struct PinnedRequests {
         let count = record.link.awaited.count
         guard count < awaitedMax else { return false }
         guard record.link.isBehindPause else { return count < rules.inFlightMax || canKeepMore }
-        return count == 0 || serverIsPaused && canKeepMore
+        return count == 0 || writesWait && canKeepMore
     }
 
     /// Returns whether a request must wait for the replies in flight.

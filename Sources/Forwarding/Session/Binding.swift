@@ -34,7 +34,7 @@ public enum Binding: Equatable, Sendable {
         guard case .oneMaster = self else { return fansOut }
         return switch request.kind {
         case .scan, .information, .alone, .slow, .unknown, .eval, .scriptLoad, .scriptFlush, .reconfigures, .clientPause, .clientUnpause: true
-        default: request.kind.isShareable(blocks: blocks, serverIsPaused: false) || request.isAboutClients
+        default: request.kind.isShareable(blocks: blocks, writesWait: false) || request.isAboutClients
         }
     }
 

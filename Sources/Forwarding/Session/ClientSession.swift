@@ -10,7 +10,7 @@ import RESP
 /// the proxy waits for the replies before it. Where the ``Binding`` fans out, nobody is pinned: the client's router keeps what an own link would.
 public struct ClientSession: ~Copyable {
     private enum Flag: UInt8 {
-        case isAuthenticated, keepsLink, hasLostScans, hasRestartedRequest, needsLinkForLogin, isRerunning, isOverdue, serverIsPaused
+        case isAuthenticated, keepsLink, hasLostScans, hasRestartedRequest, needsLinkForLogin, isRerunning, isOverdue, writesWait
     }
 
     // Every idle client has these, so they are ordered to leave no gaps.
@@ -44,7 +44,7 @@ public struct ClientSession: ~Copyable {
         guard isAuthenticated, !window.expectsLargeReplies || binding.isPlanned else { return nextSingle(bytes, from: start, binding) }
         let room = window.sharedMax(rules, binding) &- inFlight
         let allowed = min(room, rules.allowance)
-        let run = SharedRun(bytes, from: start, countMax: allowed, isPlanned: binding.isPlanned, serverIsPaused: serverIsPaused, rules)
+        let run = SharedRun(bytes, from: start, countMax: allowed, isPlanned: binding.isPlanned, writesWait: writesWait, rules)
         if let request = run.unshareableFirst {
             let step = SharedRequests(rules: rules, binding: binding).quickStep(for: request, bytes, from: start, countMax: allowed, &self)
             return step ?? nextSingle(bytes, from: start, binding)
@@ -67,7 +67,7 @@ public struct ClientSession: ~Copyable {
             return IncompleteRequests(record: record, binding: binding, start: start).goOn(bytes.extracting(start..<bytes.count), &self)
         }
         if record.isPinned {
-            Pin(record: record).notePause(serverIsPaused, isOnlyForPause: isPinOver)
+            Pin(record: record).notePause(writesWait, isOnlyForPause: isPinOver)
             let pinned = PinnedRequests(record, of: self, binding)
             guard inFlight == 0 else { return pinned.nextScan(bytes, from: start, inFlight: inFlight) }
             if record.transaction.lost == .none, let step = pinned.nextRun(bytes, from: start, &self) {
@@ -223,7 +223,7 @@ public struct ClientSession: ~Copyable {
         assert(inFlight == 0, "Cannot pin a client with requests in flight")
         assert(isAuthenticated, "Cannot pin a client that has not logged in")
         begunRecord().linkBegan(now: now)
-        pin?.notePause(serverIsPaused, isOnlyForPause: isPinOver)
+        pin?.notePause(writesWait, isOnlyForPause: isPinOver)
         // A link for a login has neither the client's user nor its database, so nothing else should keep the client there.
         if needsLinkForLogin {
             window.forgetLargeReplies()
@@ -374,8 +374,8 @@ public struct ClientSession: ~Copyable {
     }
 
     /// Whether CLIENT PAUSE blocks writes, so that none may hold up others on a shared link.
-    public var serverIsPaused: Bool {
-        get { flags[.serverIsPaused] }
-        set { flags[.serverIsPaused] = newValue }
+    public var writesWait: Bool {
+        get { flags[.writesWait] }
+        set { flags[.writesWait] = newValue }
     }
 }

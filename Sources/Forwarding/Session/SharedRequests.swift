@@ -11,7 +11,7 @@ struct SharedRequests {
         let end = start &+ request.frame.byteCount
         let isFirstTry = !session.isRerunning && !session.isOverdue
         session.unsharedKind = kind
-        if kind == .multi, isFirstTry, !session.serverIsPaused, rules.transactions.includes(session.state.identity),
+        if kind == .multi, isFirstTry, !session.writesWait, rules.transactions.includes(session.state.identity),
             let whole = WholeTransaction(
                 bytes.extracting(start..<bytes.count), rules.kinds, limits: rules.limits, countMax: countMax, run: binding.isPlanned ? rules.run : nil
             )
@@ -39,7 +39,7 @@ struct SharedRequests {
 
     /// - Parameter bytes: the request as an array of bulk strings.
     func step(for request: ClientRequest, _ bytes: Span<UInt8>, end: Int, _ session: inout ClientSession) -> SessionStep {
-        if request.kind.isShareable(blocks: request.blocks, serverIsPaused: session.serverIsPaused), !session.window.expectsLargeReplies {
+        if request.kind.isShareable(blocks: request.blocks, writesWait: session.writesWait), !session.window.expectsLargeReplies {
             let reads = request.kind.commandClass == .read ? 1 : 0
             return request.encoded.map { .shareRewritten($0, end: end, reads: reads) } ?? .share(end: end, count: 1, reads: reads)
         }

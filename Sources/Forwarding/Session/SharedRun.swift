@@ -11,7 +11,7 @@ struct SharedRun {
     private(set) var unshareableFirst: Request?
 
     /// - Parameter isPlanned: whether later stages need the requests in ``SessionRules/run``.
-    @inline(__always) init(_ bytes: Span<UInt8>, from start: Int, countMax: Int, isPlanned: Bool, serverIsPaused: Bool, _ rules: SessionRules) {
+    @inline(__always) init(_ bytes: Span<UInt8>, from start: Int, countMax: Int, isPlanned: Bool, writesWait: Bool, _ rules: SessionRules) {
         end = start
         let limits = rules.limits
         // Nil spares the others the counting of this reference.
@@ -23,7 +23,7 @@ struct SharedRun {
             let request = Request(frame, in: rest, rules.kinds)
             if request.kind == .read {
                 reads &+= 1
-            } else if !request.kind.isShareable(serverIsPaused: serverIsPaused) {
+            } else if !request.kind.isShareable(writesWait: writesWait) {
                 if count == 0 { unshareableFirst = request }
                 return
             }

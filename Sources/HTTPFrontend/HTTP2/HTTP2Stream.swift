@@ -42,7 +42,7 @@ final class HTTP2Stream: StreamCarrier {
         let owner = http.context.clients.reserve()
         let client = HTTPConnection(http, service, .carried(self, peer: peer), owner)
         client.usualReplies = usualReplies
-        if client.pool.cluster?.map.hasReplicas == true { http.context.reads[owner] = http.context.reads[connection] }
+        if client.pool.serverGroup?.map.hasReplicas == true { http.context.reads[owner] = http.context.reads[connection] }
         http.context.clients.fill(owner, client)
         served = client.socket.map { (client, $0) }
         awaitedSince = http.context.loop.nowMilliseconds

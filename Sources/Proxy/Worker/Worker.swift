@@ -78,7 +78,7 @@ final class Worker {
 
     /// Applies the current pools and services. Connected clients follow their service.
     private func apply(_ plan: LoopPlan) {
-        let formerMaps = context.services.map { $0.pool.cluster?.map }
+        let formerMaps = context.services.map { $0.pool.serverGroup?.map }
         for (index, pool) in plan.pools.enumerated() {
             var upstream = UpstreamSettings(pool.settings)
             upstream.isClusterNode = pool.kind == .node(.master)
@@ -92,11 +92,11 @@ final class Worker {
             }
             let wasRemoved = exchange(&context.pools[index].isRemoved, with: pool.isGone)
             if wasRemoved, !pool.isGone { context.pools[index].expectMasterAnew() }
-            if pool.kind == .cluster { context.pools[index].leadToCluster() }
+            if pool.kind == .cluster { context.pools[index].leadToGroup() }
             if let parent = pool.parent, plan.pools[parent].kind == .cluster { context.pools[index].clusterPool = context.pools[parent] }
             PoolCaches.keep(pool.caches, at: context.pools[index])
         }
-        for (pool, planned) in zip(context.pools, plan.pools) { if let routing = planned.routing { pool.cluster?.rulesChanged(routing) } }
+        for (pool, planned) in zip(context.pools, plan.pools) { if let routing = planned.routing { pool.serverGroup?.rulesChanged(routing) } }
         context.readPoliciesChanged()
         context.awaitsDocuments = plan.awaitsDocuments
         let former = context.services
@@ -130,7 +130,7 @@ final class Worker {
         var moves: [Int: ServiceMove] = [:]
         for (index, before) in former.enumerated() where !gone.contains(index) {
             let pool = context.services[index].pool
-            guard pool !== before.pool || pool.cluster?.map !== formerMaps[index] else { continue }
+            guard pool !== before.pool || pool.serverGroup?.map !== formerMaps[index] else { continue }
             moves[index] = ServiceMove(from: before.pool, formerMaps[index] ?? before.pool.group.map, to: pool)
         }
         moveClients(moves, draining: gone)
@@ -298,7 +298,7 @@ final class Worker {
 
     /// Updates the masters and slots of the cluster of `pool`.
     func clusterChanged(pool: Int, _ map: ClusterMap) {
-        if context.pools.indices.contains(pool) { context.pools[pool].cluster?.clusterChanged(map) }
+        if context.pools.indices.contains(pool) { context.pools[pool].serverGroup?.clusterChanged(map) }
     }
 
     /// Notes which replicas may answer reads in place of the master of `pool`.
@@ -478,7 +478,7 @@ extension Worker: LoopEvents {
     func linkFailed(_ pool: UpstreamPool) { control.linkFailed(toMasterOf: pool.index) }
 
     func checkMap(of pool: UpstreamPool) {
-        control.checkMap(of: pool.index) { [post = context.post, index = pool.index] in post { $0.pools[index].cluster?.mapWasChecked() } }
+        control.checkMap(of: pool.index) { [post = context.post, index = pool.index] in post { $0.pools[index].serverGroup?.mapWasChecked() } }
     }
 
     func saw(_ mistake: ProxyMistake, of proxy: String) { control.saw(mistake, of: proxy) }

@@ -137,7 +137,7 @@ final class OwnLink: UpstreamLinkOwner {
     }
 
     private func count(_ bytes: UnsafeRawBufferPointer) {
-        guard !exchange(&isInPieces, with: client.session.isMidRequest), let group = client.pool.cluster else { return }
+        guard !exchange(&isInPieces, with: client.session.isMidRequest), let group = client.pool.serverGroup else { return }
         lastRow = group.countPinned(bytes.bindMemory(to: UInt8.self).span, at: pool)
     }
 
@@ -148,7 +148,7 @@ final class OwnLink: UpstreamLinkOwner {
         for key in touched.keys {
             KeyVersions.shared.changed(key)
         }
-        guard let group = client.pool.cluster, group.map.hasReplicas, let pin, !pin.hasAllRun else { return }
+        guard let group = client.pool.serverGroup, group.map.hasReplicas, let pin, !pin.hasAllRun else { return }
         context.reads[client.owner].wrote(at: MonotonicClock.nowMilliseconds())
     }
 

@@ -13,11 +13,11 @@ struct OwnLinkChoice {
         guard let own = client.own.flatMap(prepared) ?? opened() else { return false }
         client.session.pinned(now: client.context.loop.nowMilliseconds)
         client.dropSharedLink()
-        if client.session.unsharedKind == .unknown, client.pool.cluster == nil {
+        if client.session.unsharedKind == .unknown, client.pool.serverGroup == nil {
             client.context.commands.mayAsk(as: client.session.state.identity, at: client.pool)
         }
         // CLIENT LIST shows the proxy's numbers there.
-        if client.pool.cluster != nil {
+        if client.pool.serverGroup != nil {
             client.knowsNumber = true
         }
         guard own.isReady, !own.isHeld else {

@@ -190,7 +190,7 @@ struct OwnReplyReader {
 
     private func translation(of reply: Span<UInt8>, _ pin: Pin) -> [UInt8]? {
         guard pin.awaitsInformation, context.settings.listen.presentsCluster else {
-            return client.pool.cluster == nil ? nil : pin.withListenerNumber(reply)
+            return client.pool.serverGroup == nil ? nil : pin.withListenerNumber(reply)
         }
         guard case .replaced(_, let text) = InformationReply.counted(reply, difference: 0, presentsCluster: true) else { return nil }
         return text + Array("\r\n".utf8)

@@ -37,7 +37,7 @@ package final class LearnedCommands {
 
     func met(_ name: String, at pool: UpstreamPool) {
         // Before several masters, the command waits for the answer further on.
-        guard pool.cluster == nil else { return }
+        guard pool.serverGroup == nil else { return }
         _ = inquiry(at: pool).verdict(on: name, since: pool.loop.nowMilliseconds - Self.absenceMilliseconds)
     }
 
@@ -66,7 +66,7 @@ package final class LearnedCommands {
     /// pool's waiters.
     package func mayInclude(anyOf names: [String], at pool: UpstreamPool, identity: Int) -> Bool? {
         let masters: [UpstreamPool] =
-            pool.cluster.map { group in group.map.pools.compactMap { group.pools($0.masters).first(where: \.isAnswering) } } ?? [pool]
+            pool.serverGroup.map { group in group.map.pools.compactMap { group.pools($0.masters).first(where: \.isAnswering) } } ?? [pool]
         var isAwaited: Bool = masters.isEmpty
         for name in names.map({ Array($0.utf8) }) {
             guard catalog.table.place(of: name.span, second: Span()) == nil else { return true }
@@ -78,7 +78,7 @@ package final class LearnedCommands {
                 case .untold: return true
                 case .awaited:
                     isAwaited = true
-                    pool.cluster?.follow(master)
+                    pool.serverGroup?.follow(master)
                 }
             }
         }

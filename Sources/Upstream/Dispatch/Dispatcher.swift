@@ -86,7 +86,7 @@ public struct Dispatcher {
     @inlinable @inline(__always) public mutating func link(
         for requests: Span<UInt8>, _ unit: RunPlan.Unit, reads: Int, hasMore: Bool = false, at pool: UpstreamPool, for client: Client
     ) -> Answer {
-        guard let group = pool.cluster else { return sharedLink(at: pool, for: client) }
+        guard let group = pool.serverGroup else { return sharedLink(at: pool, for: client) }
         return link(for: requests, unit, reads: reads, hasMore: hasMore, at: pool, group, for: client)
     }
 
@@ -138,7 +138,7 @@ public struct Dispatcher {
     /// Returns whether a plain read could be sent now, which shows that Redis serves the client and that the master is not in doubt.
     public mutating func mayRead(at pool: UpstreamPool, for client: Client) -> Bool {
         guard pool.context.routers[client.owner]?.state.isEmpty != false else { return false }
-        if pool.cluster != nil { return pool.hasRoute && client.identity >= 0 }
+        if pool.serverGroup != nil { return pool.hasRoute && client.identity >= 0 }
         if let link, link.pool === pool, link.serves(client), pool.hasRoute { return true }
         return switch sharedLink(at: pool, for: client) {
         case .ready, .full: true
@@ -158,7 +158,7 @@ public struct Dispatcher {
 
     /// Returns the way for a scan, whose cursor must be checked against the server that the link leads to.
     public mutating func linkForScan(at pool: UpstreamPool, for client: Client) -> Answer {
-        if let group = pool.cluster { return router(of: group, for: client) }
+        if let group = pool.serverGroup { return router(of: group, for: client) }
         switch sharedLink(at: pool, for: client) {
         case .ready(let link), .full(let link): return link.knowsServer() ? .ready(link) : client.inFlight > 0 ? .awaitsReplies : .awaitsLink
         case .exhausted: return dedicatedLink(DedicatedUse(translation: .cursor), at: pool, for: client)
@@ -169,7 +169,7 @@ public struct Dispatcher {
     /// Returns the way for one request or transaction alone.
     public mutating func dedicatedLink(_ use: DedicatedUse, at pool: UpstreamPool, for client: Client) -> Answer {
         guard client.inFlight == 0 else { return .awaitsReplies }
-        if let group = pool.cluster {
+        if let group = pool.serverGroup {
             let answer = router(of: group, for: client)
             if case .routed = answer { flags[.isAloneAtRouter] = true }
             return answer
@@ -302,7 +302,7 @@ public struct Dispatcher {
         }
         if wait != .link { wait = awaited }
         pool.waiters.add(waiter)
-        if pool.server !== pool { pool.cluster?.follow(pool.server) }
+        if pool.server !== pool { pool.serverGroup?.follow(pool.server) }
     }
 
     public mutating func stopWaiting(at pool: UpstreamPool, _ waiter: any MasterWaiter) {
@@ -339,7 +339,7 @@ public struct Dispatcher {
         // A write may have run although its reply is lost.
         repliesArrived(in: pool.context, for: owner)
         change(to: nil, owner)
-        if pool.cluster != nil { detourCount = .max }
+        if pool.serverGroup != nil { detourCount = .max }
     }
 
     /// Does the same because the server has refused a request. Returns the verdicts on that one and on the reads behind it.

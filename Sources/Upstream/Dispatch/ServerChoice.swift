@@ -33,7 +33,7 @@ extension ServerGroup {
         guard context.pools.indices.contains(plan.master) else { return nil }
         let master = context.pools[plan.master]
         switch unit {
-        case .transaction: return master.transactions.includes(0) && !master.serverIsPaused ? plan.master : nil
+        case .transaction: return master.transactions.includes(0) && !master.writesWait ? plan.master : nil
         case .script: return plan.replicaReads == .none && master.scripts.areShared(as: 0) ? plan.master : nil
         case .commands: break
         }

@@ -13,7 +13,7 @@ extension Dispatcher {
         func holdsRequests(_ link: UpstreamLink) -> Bool {
             let isStalled: Bool = silentMilliseconds > link.pool.pace.graceMilliseconds
             // Redis drops the paused command of a direct client that leaves.
-            let isPausedAtServer: Bool = isStalled && link.pool.serverIsPaused && link.isReading
+            let isPausedAtServer: Bool = isStalled && link.pool.writesWait && link.isReading
             // A client that is catching up gets replies, however late.
             let awaitsReplicas: Bool = isStalled && hasBacklog && link.areReplicasLate
             return link.heldBackBytes > 0 && !link.isHalfClosed || isPausedAtServer || awaitsReplicas

@@ -78,7 +78,7 @@ public final class HotKeys {
 
     /// Returns nil if the key has no master now.
     private func source(of key: Span<UInt8>, _ state: SessionState, at pool: UpstreamPool) -> Source? {
-        guard let group = pool.cluster else { return Source(state: state, master: pool.index) }
+        guard let group = pool.serverGroup else { return Source(state: state, master: pool.index) }
         guard let node = group.map.master(of: key), context.pools.indices.contains(node) else { return nil }
         return Source(state: state, master: node)
     }
@@ -130,7 +130,7 @@ public final class HotKeys {
     /// The numbers of the masters' pools. None if reads may go to replicas, which can be older, if keys have other names at the master, or if
     /// faults are injected, which are meant for the clients' reads.
     private var masters: [Int] {
-        guard let group = pool.cluster else { return [pool.index] }
+        guard let group = pool.serverGroup else { return [pool.index] }
         return group.map.hasReplicas || group.map.hasFaults || group.map.routes?.renamesKeys == true ? [] : group.servers.map(\.index)
     }
 

@@ -127,7 +127,7 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     }
 
     private func connect() {
-        if let group = pool.cluster { return connect(to: group) }
+        if let group = pool.serverGroup { return connect(to: group) }
         link = pool.links.link(carrying: state, mayCallScripts: false, for: self)
         guard let link else { return wait() }
         if link.isReady { linkBecameReady(link) }

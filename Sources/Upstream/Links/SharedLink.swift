@@ -341,7 +341,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     func giveUpIfOverdue(now: Int) {
         let limit = pool.settings.redis.commandTimeoutMilliseconds
         guard limit > 0, !session.ledger.isEmpty, !patience.isPaused, now - waitingSince > limit else { return }
-        let isAlwaysQuick = translation != nil || session.nextKind == .read || session.nextKind == .plain && !pool.serverIsPaused
+        let isAlwaysQuick = translation != nil || session.nextKind == .read || session.nextKind == .plain && !pool.writesWait
         guard role.isShared || isAlwaysQuick || pool.outage.isReportedGone && !mayBeBlocked else { return }
         link?.abandon("no reply for \(limit) ms")
     }
@@ -628,7 +628,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         pool.dedicatedLinks.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, closedBy: closedByServer)
         if !writes.isEmpty { writes.lost(.shared) }
         (slices, timing) = (nil, ReplyTiming())
-        if servesOtherPools { for lost in all { otherPool(of: clients[lost.owner])?.cluster?.mapIsDoubted(by: pool.index) } }
+        if servesOtherPools { for lost in all { otherPool(of: clients[lost.owner])?.serverGroup?.mapIsDoubted(by: pool.index) } }
         for lost in all { clients[lost.owner]?.requestsReturned(link.resuming(lost.requests), replyHasBegun: lost.replyHasBegun, from: self) }
     }
 
@@ -789,7 +789,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Closes a link that nobody wants if only reads of clients that have left are in flight, or their writes that Redis has paused.
     func closeIfAbandoned() {
         guard isRetired || backlogBytes > Self.longBacklogBytes, !session.isDisowned,
-            session.ledger.isAbandoned(context.kinds, dropsWrites: pool.serverIsPaused, { context.clients[$0] != nil })
+            session.ledger.isAbandoned(context.kinds, dropsWrites: pool.writesWait, { context.clients[$0] != nil })
         else { return }
         release()
         role.group?.remove(self)

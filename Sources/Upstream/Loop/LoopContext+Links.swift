@@ -18,7 +18,7 @@ extension LoopContext {
 
     /// Keeps new requests away from the present links to `server`.
     public func linksMayBeSilent(to server: SocketAddress) {
-        for pool in pools where pool.cluster == nil && pool.lastAddress == "\(server)" {
+        for pool in pools where pool.serverGroup == nil && pool.lastAddress == "\(server)" {
             pool.links.retireAll()
         }
     }

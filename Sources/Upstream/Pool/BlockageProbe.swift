@@ -92,7 +92,7 @@ final class BlockageProbe {
         case .command:
             link.retire()
             let isBehindWrite = link.handOverReads()
-            if isBehindWrite, !pool.serverIsPaused { pool.context.serverPaused(pool, milliseconds: Self.presumedPauseMilliseconds) }
+            if isBehindWrite, !pool.writesWait { pool.context.serverPaused(pool, milliseconds: Self.presumedPauseMilliseconds) }
             pool.waiters.wake()
         }
         link.nextExaminationAt = now + Self.presumedPauseMilliseconds

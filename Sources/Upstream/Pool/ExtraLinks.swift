@@ -40,7 +40,7 @@ final class ExtraLinks {
         let openingMax = hasFailed ? 1 : readyCount + 1
         let identity = busy.state.identity
         guard all.count - readyCount < openingMax, identity >= 0, !mustYield, pool.links.allowOptionalLink(as: identity),
-            !pool.serverIsPaused, !busy.awaitsReplicas, let link = SharedLink(beside: busy)
+            !pool.writesWait, !busy.awaitsReplicas, let link = SharedLink(beside: busy)
         else { return }
         all.append(link)
     }

@@ -20,7 +20,7 @@ public struct LinkTrial {
 
     /// Opens the links that it needs for its verdict.
     public func verdict() -> Verdict {
-        guard let group = pool.cluster else { return verdict(at: pool) }
+        guard let group = pool.serverGroup else { return verdict(at: pool) }
         var worst = Verdict.serves
         for server in group.servers {
             switch verdict(at: server) {

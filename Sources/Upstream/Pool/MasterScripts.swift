@@ -72,10 +72,10 @@ public final class MasterScripts {
         let isFirst: Bool = cache.isEmpty
         guard cache.note(event) else { return false }
         // The first loop never rests, so it asks for all. But only the loop of a client knows that client's login.
-        if isFirst, pool.context.index == 0 || pool.access.lacksLogin, pool.cluster == nil {
+        if isFirst, pool.context.index == 0 || pool.access.lacksLogin, pool.serverGroup == nil {
             pool.loop.atTurnEnd { [self] in identifyHolder() }
         }
-        pool.cluster?.scripts.note(event)
+        pool.serverGroup?.scripts.note(event)
         return true
     }
 
@@ -99,7 +99,7 @@ public final class MasterScripts {
 
     func adopt(_ scripts: [ScriptEvent]) {
         for script in scripts { cache.note(script) }
-        if let group = pool.cluster { group.scripts.load(into: group.members) }
+        if let group = pool.serverGroup { group.scripts.load(into: group.members) }
         serverMayBeEmpty()
         load()
     }
@@ -117,7 +117,7 @@ public final class MasterScripts {
 
     /// Loads the scripts into the master, unless it has them. Links on which they may be called are opened only afterwards.
     func load() {
-        guard let current = pool.route?.generation, pool.cluster == nil else { return }
+        guard let current = pool.route?.generation, pool.serverGroup == nil else { return }
         let now = pool.loop.nowMilliseconds
         if let loadingSince, now - loadingSince > Self.loadingMillisecondsMax {
             // Clients do not wait any longer. EVALSHA returns NOSCRIPT then, which they can handle.
@@ -184,7 +184,7 @@ public final class MasterScripts {
 
     /// Returns whether the server's shared links may carry short scripts of a user now.
     func areShared(as identity: Int) -> Bool {
-        guard shortScripts.limitMicroseconds > 0, !pool.serverIsPaused else { return false }
+        guard shortScripts.limitMicroseconds > 0, !pool.writesWait else { return false }
         if shortScripts.server == .unknown, !shortScripts.usersWithoutEval.contains(identity) { checkScriptErrors(as: identity) }
         return shortScripts.server == .safe
     }

@@ -59,7 +59,7 @@ public final class MasterWaiters {
         let (links, masterLinks) = (pool.links, pool.server.links)
         subscribers.visit(while: { masterLinks.hasRoomToSettle }, { $0.masterMayBeReachable() })
         // None of the others could get a link, and there may be thousands.
-        if pool.cluster == nil, pool.subscribers.holdBackCommands(), pool.sharedLinks.acceptingCount == 0 { return }
+        if pool.serverGroup == nil, pool.subscribers.holdBackCommands(), pool.sharedLinks.acceptingCount == 0 { return }
         // A client with nothing in flight sends even on a full link. The rest of the line goes on in the next sweep.
         let (memory, heldBytes) = (pool.context.memory, HeldMemory.bytes)
         others.visit(while: { links.hasRoomToSettle && memory.mayDouble(HeldMemory.bytes - heldBytes) }, { $0.masterMayBeReachable() })

@@ -47,13 +47,13 @@ public final class PoolLinks {
 
     /// Whether links are so plentiful that a client may have one that it could do without.
     public var arePlentiful: Bool {
-        pool.cluster?.servers.allSatisfy(\.links.arePlentiful)
+        pool.serverGroup?.servers.allSatisfy(\.links.arePlentiful)
             ?? (!isServerFull && all.count < pool.settings.linksMax / 2 && pool.context.files.arePlentiful)
     }
 
     /// The bound that clients wait for now; nil for none.
     var reachedBound: Bound? {
-        if let servers = pool.cluster?.servers { return servers.lazy.compactMap(\.links.reachedBound).first }
+        if let servers = pool.serverGroup?.servers { return servers.lazy.compactMap(\.links.reachedBound).first }
         return denial.flatMap { pool.loop.nowMilliseconds - $0.at <= Self.denialMilliseconds ? $0.bound : nil }
     }
 
@@ -62,7 +62,7 @@ public final class PoolLinks {
 
     /// Returns whether a client with `identity` may open such a link. A server that has got a password still serves the older links, but no new one.
     public func allowOptionalLink(as identity: Int) -> Bool {
-        arePlentiful && (identity != 0 || (pool.cluster?.servers ?? [pool]).allSatisfy(\.access.mayServeOwnUser))
+        arePlentiful && (identity != 0 || (pool.serverGroup?.servers ?? [pool]).allSatisfy(\.access.mayServeOwnUser))
     }
 
     var isAnyReady: Bool { all.values.contains(where: \.isReady) }
@@ -122,7 +122,7 @@ public final class PoolLinks {
         carrying state: SessionState, to former: MasterRoute? = nil, use: OpenFiles.Use = .sharedLink, isForAccessCheck: Bool = false,
         for owner: any UpstreamLinkOwner
     ) -> UpstreamLink? {
-        guard let route = former ?? pool.route, pool.cluster == nil, hasRoomToSettle, pool.context.demand != .none else { return nil }
+        guard let route = former ?? pool.route, pool.serverGroup == nil, hasRoomToSettle, pool.context.demand != .none else { return nil }
         guard isForAccessCheck || all.count - pool.access.probe.linkCount < pool.settings.linksMax else {
             pool.context.boundReached("redis.dedicated_links_max")
             // The idle links are for other users. Closing one makes room, and waiting clients are notified then.

@@ -32,20 +32,20 @@ public final class RedisUsers {
     func knownIdentity(user: [UInt8]?, password: [UInt8]) -> Int? { identities.knownNumber(user, password) }
 
     func releaseFreeLinks(of number: Int) {
-        pool.cluster?.stopMirrorLinks(of: number, where: \.isIdle)
+        pool.serverGroup?.stopMirrorLinks(of: number, where: \.isIdle)
         pool.sharedLinks.dropGroups(of: number, where: \.isIdle)
         pool.idle.releaseAll(of: number)
     }
 
     /// Returns whether a link has this identity, or copies for a mirror wait for such a link.
     func isNeeded(_ number: Int) -> Bool {
-        pool.links.all.values.contains { $0.carried.identity == number && $0.owner != nil } || pool.cluster?.hasMirrorLink(of: number) ?? false
+        pool.links.all.values.contains { $0.carried.identity == number && $0.owner != nil } || pool.serverGroup?.hasMirrorLink(of: number) ?? false
     }
 
     func forget(_ number: Int) {
         introducers[number] = nil
         pool.scripts.forgetUser(number)
-        pool.cluster?.stopMirrorLinks(of: number) { _ in true }
+        pool.serverGroup?.stopMirrorLinks(of: number) { _ in true }
         pool.sharedLinks.dropGroups(of: number) { _ in true }
         pool.idle.releaseAll(of: number)
     }

@@ -30,7 +30,7 @@ public final class ServerAccess {
     /// Returns whether Redis serves a client that connects now without a password. If that is unknown, opens a link to find out;
     /// waiting clients are notified afterwards.
     public func verdictOnNewcomers() -> DefaultUserAccess.Verdict {
-        if let group = pool.cluster { return verdictOnNewcomers(of: group) }
+        if let group = pool.serverGroup { return verdictOnNewcomers(of: group) }
         guard lacksPassword else { return .served }
         observed.noteNewcomer(at: pool.loop.nowMilliseconds)
         let verdict = observed.verdict(now: pool.loop.nowMilliseconds)
@@ -81,7 +81,7 @@ public final class ServerAccess {
 
     /// Whether Redis recently served a link without a password.
     public var servesWithoutPassword: Bool {
-        (pool.cluster?.answeringServer?.access ?? self).observed.verdict(now: pool.loop.nowMilliseconds) == .served
+        (pool.serverGroup?.answeringServer?.access ?? self).observed.verdict(now: pool.loop.nowMilliseconds) == .served
     }
 
     /// Notes that a link with the proxy's own identity has settled.

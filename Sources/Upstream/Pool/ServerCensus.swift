@@ -67,7 +67,7 @@ extension UpstreamPool {
     var clientsLessLinks: Int { census.clientCount &- linksInInformation }
 
     private var linksInInformation: Int {
-        guard let map = cluster?.map else { return census.linkCount &+ ServerCensus.watchLinks &+ (confirmation.protection.isWatched ? 1 : 0) }
+        guard let map = serverGroup?.map else { return census.linkCount &+ ServerCensus.watchLinks &+ (confirmation.protection.isWatched ? 1 : 0) }
         // Only the first of several pools answers.
         let asked = (map.pools.first?.masters ?? []).filter(context.pools.indices.contains)
         return asked.reduce(0) { $0 &+ context.pools[$1].linksInInformation }

@@ -33,7 +33,7 @@ final class ServerPace {
 
     func sweep(now: Int) {
         defer { isAwaited = !pool.topology.isPaused && owedAt.map { now - $0 <= Self.recoveryMilliseconds } == true }
-        if let servers = pool.cluster?.servers {
+        if let servers = pool.serverGroup?.servers {
             owedAt = servers.compactMap(\.pace.owedAt).max()
             usualReplyMicroseconds = servers.map(\.pace.usualReplyMicroseconds).max() ?? 0
             return

@@ -32,7 +32,7 @@ public final class UpstreamPool {
     public let index: Int
     public let census: ServerCensus
     /// The servers that it stands for, with routes, replicas or a cluster; nil if it has links to one itself.
-    public private(set) var cluster: ServerGroup?
+    public private(set) var serverGroup: ServerGroup?
 
     /// The pool of the whole Redis Cluster, if it is a node of one.
     public unowned var clusterPool: UpstreamPool?
@@ -43,25 +43,25 @@ public final class UpstreamPool {
     func isInCluster(with other: UpstreamPool) -> Bool { clusterPool != nil && clusterPool === other.clusterPool }
 
     /// The pool of the master to which its clients are pinned; itself if it has links, or no such master.
-    @inline(__always) public var server: UpstreamPool { cluster?.map.soleMaster.map { context.pools[$0] } ?? self }
+    @inline(__always) public var server: UpstreamPool { serverGroup?.map.soleMaster.map { context.pools[$0] } ?? self }
     /// The pool that a client without a link waits for.
     public var awaited: UpstreamPool { hasRoute ? server : self }
 
     /// Returns who keeps the state of `client` now.
     @inline(__always) public func binding(of client: RequestLedger.Owner) -> Binding {
         if let held = context.routers[client]?.state, !held.isEmpty { return .fanOut(held) }
-        return cluster?.binding ?? .oneServer
+        return serverGroup?.binding ?? .oneServer
     }
 
     /// Lets it stand for several servers, which have pools of their own.
-    public func leadToCluster() { cluster = cluster ?? ServerGroup(self, context) }
+    public func leadToGroup() { serverGroup = serverGroup ?? ServerGroup(self, context) }
 
     public let transactions: TransactionTrust
     public let shortScripts = ShortScripts()
     /// The replicas that may answer reads in place of the pool's master; nil without such a rule.
     private var readServers: ReadServers?
     /// The same, or the policy alone while they are unknown.
-    var readChoices: ReadServers? { cluster == nil ? readServers ?? settings.readServers : nil }
+    var readChoices: ReadServers? { serverGroup == nil ? readServers ?? settings.readServers : nil }
     /// The number of clients that have got a server for reads.
     private var readTurn = 0
 
@@ -113,8 +113,8 @@ public final class UpstreamPool {
     public private(set) lazy var subscribers = AwaitedSubscribers(self)
     public private(set) lazy var confirmation = WriteConfirmation(self)
     public private(set) lazy var recall = LinkRecall(self)
-    /// ``cluster``, or else a group of this pool alone, for routers that a reload has brought here with their clients' state.
-    public private(set) lazy var group = cluster ?? ServerGroup(alone: self)
+    /// ``serverGroup``, or else a group of this pool alone, for routers that a reload has brought here with their clients' state.
+    public private(set) lazy var group = serverGroup ?? ServerGroup(alone: self)
     private(set) lazy var renewal = LoginRenewal(self)
     private(set) lazy var pace = ServerPace(self)
     var roundTrip = RoundTripTime()
@@ -171,15 +171,15 @@ public final class UpstreamPool {
         return followsPause ? max(hold, context.settings.failover.pauseHoldMilliseconds) : hold
     }
 
-    private var clusterHoldMilliseconds: Int? { topology.isPaused ? nil : cluster?.clusterMap.holdMilliseconds }
+    private var clusterHoldMilliseconds: Int? { topology.isPaused ? nil : serverGroup?.clusterMap.holdMilliseconds }
 
     /// Whether an outage of all that it stands for has outlasted the hold, so that nothing waits for it. A pause has its own limit.
-    public var isGivenUp: Bool { hasOutlastedHold(outage) || !topology.isPaused && cluster?.isGivenUp == true }
+    public var isGivenUp: Bool { hasOutlastedHold(outage) || !topology.isPaused && serverGroup?.isGivenUp == true }
 
     /// Whether it has had a master, and commands would still wait for the next one.
     public var awaitsNextMaster: Bool { hasHadMaster && !isGivenUp }
 
-    private var hasHadMaster: Bool { cluster?.members.contains(where: \.hasHadMaster) ?? (lastRoute != nil) }
+    private var hasHadMaster: Bool { serverGroup?.members.contains(where: \.hasHadMaster) ?? (lastRoute != nil) }
 
     func hasOutlastedHold(_ outage: Outage) -> Bool {
         let whole = clusterPool ?? self
@@ -235,11 +235,11 @@ public final class UpstreamPool {
     private(set) var lastAddress = ""
     private var lastRoute: MasterRoute?
     /// The same, or the addresses of all masters that the pool stands for.
-    var masterAddresses: [String] { cluster?.members.flatMap(\.masterAddresses) ?? [lastAddress] }
+    var masterAddresses: [String] { serverGroup?.members.flatMap(\.masterAddresses) ?? [lastAddress] }
     /// See ``MasterRoute/serversID``.
     public private(set) var serversID = 0
     /// Whether writes would hold up a shared link.
-    public var serverIsPaused: Bool { pausedUntilMilliseconds > loop.nowMilliseconds || context.poolsHoldingWrites > 0 && leadsToHeldWrites }
+    public var writesWait: Bool { pausedUntilMilliseconds > loop.nowMilliseconds || context.poolsHoldingWrites > 0 && leadsToHeldWrites }
     /// See ``WriteConfirmation/holdsWrites``.
     private(set) var holdsWrites = false {
         didSet {
@@ -249,9 +249,9 @@ public final class UpstreamPool {
         }
     }
     private(set) var writesHeldSince: Int?
-    private var leadsToHeldWrites: Bool { holdsWrites || cluster?.members.contains(where: \.leadsToHeldWrites) == true }
+    private var leadsToHeldWrites: Bool { holdsWrites || serverGroup?.members.contains(where: \.leadsToHeldWrites) == true }
 
-    func noteHeldWrites() { holdsWrites = cluster == nil && confirmation.holdsWrites }
+    func noteHeldWrites() { holdsWrites = serverGroup == nil && confirmation.holdsWrites }
 
     /// Whether there is a master to send to.
     public var hasRoute: Bool { gate.isOpen }
@@ -271,7 +271,7 @@ public final class UpstreamPool {
     public var isAnswering: Bool { hasRoute && readServers?.isMasterSilent != true && (!links.isLost || sharedLinks.acceptingCount > 0) }
 
     /// The replies that a pause or a reload waits for.
-    public var owedReplyCount: Int { links.all.values.reduce(cluster?.owedCopyCount ?? 0) { $0 + $1.owedReplyCount } }
+    public var owedReplyCount: Int { links.all.values.reduce(serverGroup?.owedCopyCount ?? 0) { $0 + $1.owedReplyCount } }
 
     /// Counters since the start.
     package var counters = PoolCounters()
@@ -292,7 +292,7 @@ public final class UpstreamPool {
         counters.commandsByClass = tally.byClass
         counters.errorsByClass = tally.errorsByClass
         counters.latencies = latencies.counts
-        counters.keysByRoute = cluster?.routeTally.byPrefix ?? [:]
+        counters.keysByRoute = serverGroup?.routeTally.byPrefix ?? [:]
         for cache in caches.all { cache.count(in: &counters) }
         return counters
     }
@@ -385,8 +385,8 @@ public final class UpstreamPool {
 
     /// Returns whether Redis accepts links with `state`, by opening a shared one. Of several servers, one speaks for all.
     public func acceptance(of state: SessionState, slot: Int) -> SharedLinkAnswer {
-        guard let cluster else { return sharedLinks.link(carrying: state, slot: slot) }
-        return cluster.acceptance(of: state, slot: slot)
+        guard let serverGroup else { return sharedLinks.link(carrying: state, slot: slot) }
+        return serverGroup.acceptance(of: state, slot: slot)
     }
 
     /// Counts what becomes of a request that its server has not answered.
@@ -427,8 +427,8 @@ public final class UpstreamPool {
 
     /// Returns whether a call of `script` by a user may use a shared link now. Behind routes, the server of its keys has a say as well.
     @inline(__always) public func mayShare(_ script: ShortScripts.Name, as identity: Int) -> Bool {
-        shortScripts.isShort(script) && !serverIsPaused
-            && (cluster != nil || shortScripts.server == .safe && shortScripts.limitMicroseconds > 0 || scripts.areShared(as: identity))
+        shortScripts.isShort(script) && !writesWait
+            && (serverGroup != nil || shortScripts.server == .safe && shortScripts.limitMicroseconds > 0 || scripts.areShared(as: identity))
     }
 
     /// Notes bytes for `owner` in which `count` replies end.
@@ -460,7 +460,7 @@ public final class UpstreamPool {
     /// Returns whether a reload has removed it, or it led to a node that has left, so long ago that nothing can wait for it.
     private func isRetired(now: Int) -> Bool {
         guard isRemoved || settings.isClusterNode || settings.isReplica, isFenced else { return false }
-        guard !(cluster?.hasMirrors ?? false) else { return false }
+        guard !(serverGroup?.hasMirrors ?? false) else { return false }
         return links.all.isEmpty && waiters.clientCount == 0 && confirmation.isIdle && caches.all.isEmpty
             && outage.hasLasted(holdMilliseconds, now: now)
     }
@@ -482,7 +482,7 @@ public final class UpstreamPool {
         recall.proceed()
         unblockings.sweep()
         renewal.sweep(now: now)
-        cluster?.sweepMirrors(now: now)
+        serverGroup?.sweepMirrors(now: now)
         sharedLinks.sweep(now: now)
         idle.sweep(now: now)
         access.refresh(now: now)

@@ -47,7 +47,7 @@ public final class AwaitedSubscribers {
     }
 
     /// A loop that has not seen the new masters of a cluster has no tickets for them yet.
-    private var areAwaited: Bool { pool.census.isAnyLoopRestoring || pool.clusterPool?.cluster?.haveAllLoopsItsMasters == false }
+    private var areAwaited: Bool { pool.census.isAnyLoopRestoring || pool.clusterPool?.serverGroup?.haveAllLoopsItsMasters == false }
 
     private func remove(_ ticket: ObjectIdentifier) {
         dismissals[ticket] = nil

@@ -44,7 +44,7 @@ public final class SubscriberLink {
     /// Lets the commands of all clients wait until the master has the subscriptions.
     public func holdBackCommands() {
         // Behind routes or a cluster, the router's own listeners do that.
-        guard link.pool.cluster == nil, !state.isSettled, state.hasTopics else {
+        guard link.pool.serverGroup == nil, !state.isSettled, state.hasTopics else {
             ticket = nil
             return
         }

@@ -90,7 +90,8 @@ final class ClientCommand {
             let isAsked = context.tell(loop) { other in
                 var found = earlier
                 for slot in 0..<other.clients.slotCount {
-                    guard let client = other.clients[slot: slot], client.pool.index == pool, let listed = client.pool.cluster?.listing(of: client),
+                    guard let client = other.clients[slot: slot], client.pool.index == pool,
+                        let listed = client.pool.serverGroup?.listing(of: client),
                         selection.includes(listed)
                     else { continue }
                     if kills(listed) { client.kill(.killed) }

@@ -24,7 +24,7 @@ final class GroupScripts {
         let sha1 = Digests.sha1(script.span)
         let index = group.pool.index
         evaluated.insert(script, sha1: sha1)
-        group.context.tellOthers { if $0.pools.indices.contains(index) { $0.pools[index].cluster?.scripts.evaluated.insert(script, sha1: sha1) } }
+        group.context.tellOthers { if $0.pools.indices.contains(index) { $0.pools[index].serverGroup?.scripts.evaluated.insert(script, sha1: sha1) } }
     }
 
     /// Notes a script of the ``ScriptDirectory``. The master may have changed since it was loaded.

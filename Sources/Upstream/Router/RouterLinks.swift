@@ -106,7 +106,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             pool.mayShare(script, as: state.identity)
         {
             sharesScripts = true
-        } else if !kind.isShareable(blocks: kind.blocks(bytes), serverIsPaused: pool.serverIsPaused) {
+        } else if !kind.isShareable(blocks: kind.blocks(bytes), writesWait: pool.writesWait) {
             useOwn(leavingTraces: !kind.leavesLinkClean)
         }
         if kind.mayForgeReplies { sentScripts = (true, sentScripts.inTransaction || isQueued) }
@@ -369,7 +369,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     func hasGivenUpShard(inPool index: Int) -> Bool {
         guard !pool.topology.isPaused, let member = server(index) else { return false }
-        return member.isGivenUp || member.cluster?.hasGivenUpShard == true
+        return member.isGivenUp || member.serverGroup?.hasGivenUpShard == true
     }
 
     var isOutOfFiles: Bool { pool.isOutOfFiles }
@@ -433,7 +433,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func missedScript(_ node: ClusterMap.Node) { server(node)?.scripts.serverMayBeEmpty() }
     func mapIsDoubted(by node: ClusterMap.Node) { router.group.mapIsDoubted(by: node) }
     func checkMap(ofPool pool: Int, _ done: @escaping () -> Void) {
-        server(pool)?.cluster?.checkMap { [weak router] in
+        server(pool)?.serverGroup?.checkMap { [weak router] in
             guard let router, !router.isClosed else { return }
             done()
             router.repliesArrived()

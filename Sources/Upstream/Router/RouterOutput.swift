@@ -113,7 +113,7 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
     private func noteEffects(_ bytes: Span<UInt8>, _ kind: CommandKind, _ number: Int, isQueued: Bool) {
         switch kind {
         case .reconfigures:
-            queuedEffects.append { [pool] in for changed in [pool] + (pool.cluster?.servers ?? []) { pool.context.serverReconfigured(changed) } }
+            queuedEffects.append { [pool] in for changed in [pool] + (pool.serverGroup?.servers ?? []) { pool.context.serverReconfigured(changed) } }
         case .clientPause, .clientUnpause:
             let milliseconds = RequestArguments.all(of: bytes).dropFirst(2).first.flatMap { Decimal.parseIndex($0) } ?? 0
             queuedEffects.append { [pool] in pool.context.serverPaused(pool, milliseconds: milliseconds) }

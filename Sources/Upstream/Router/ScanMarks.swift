@@ -31,7 +31,7 @@ struct ScanMarks {
         let concerned: [ShardMap.Pool] = map.pools.filter { pool in key.map { map.pool(ofSlot: map.slot(of: $0.span)) == pool.index } ?? true }
         let incomplete: [UpstreamPool] = group.pools(concerned.filter { $0.cluster?.lacksMaster ?? false }.map(\.index))
         if home == nil, !incomplete.isEmpty {
-            return !incomplete.contains { $0.cluster?.hasGivenUpShard ?? false }
+            return !incomplete.contains { $0.serverGroup?.hasGivenUpShard ?? false }
         }
         guard case .stale = ScanCursor.verdict(on: request, mark: present), let server = onlyServer, !server.isGivenUp else { return false }
         return switch link(to: server, state, slot: slot) {

@@ -129,7 +129,7 @@ public final class ServerGroup: MasterWaiter {
     /// Whether all its masters are given up, and no replica answers reads.
     var isGivenUp: Bool {
         let members = members
-        return !members.isEmpty && members.allSatisfy { $0.isGivenUp && ($0.cluster != nil || substitute(for: $0) == nil) }
+        return !members.isEmpty && members.allSatisfy { $0.isGivenUp && ($0.serverGroup != nil || substitute(for: $0) == nil) }
     }
 
     /// Whether any shard of its cluster has been without a master for longer than the hold.
@@ -274,7 +274,7 @@ public final class ServerGroup: MasterWaiter {
         let hasOtherMasters = next.masters != clusterMap.masters || next.channelMaster != clusterMap.channelMaster
         if hasOtherMasters { masterChangeCount += 1 }
         clusterMap = next
-        for group in context.pools.compactMap(\.cluster) where group.map.cluster(ofPool: pool.index) != nil { group.renewMap() }
+        for group in context.pools.compactMap(\.serverGroup) where group.map.cluster(ofPool: pool.index) != nil { group.renewMap() }
         guard hasOtherMasters else { return }
         pool.census.loopSawMasterChange()
         if haveAllLoopsItsMasters { context.releaseCommandsOnAllLoops() }
@@ -307,7 +307,7 @@ public final class ServerGroup: MasterWaiter {
 
     private func renewMap() {
         let former = map
-        map = rules.map { ShardMap($0) { context.pools[$0].cluster?.clusterMap } } ?? ShardMap(clusterMap, pool: pool.index)
+        map = rules.map { ShardMap($0) { context.pools[$0].serverGroup?.clusterMap } } ?? ShardMap(clusterMap, pool: pool.index)
         pool.caches.mastersChanged()
         scripts.routesChanged(from: former)
         for router in routers.values.sorted(by: { $0.arrival < $1.arrival }) { router.mapChanged(map) }

@@ -18,7 +18,7 @@ struct PlacedMarker {
 
     /// The pool of the master that has it now.
     var server: UpstreamPool {
-        guard let map = clusterPool?.cluster?.clusterMap else { return pool }
+        guard let map = clusterPool?.serverGroup?.clusterMap else { return pool }
         let tag = Array(marker.tag.utf8)
         guard let owner = map.owner(of: HashSlot.of(tag.span)), pool.context.pools.indices.contains(owner) else { return pool }
         return pool.context.pools[owner]

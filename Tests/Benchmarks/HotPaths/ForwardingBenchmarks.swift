@@ -49,7 +49,7 @@ enum ForwardingBenchmarks {
             stopwatch.measure {
                 let request = input.hidden.span
                 let kind = kinds.kind(of: request.extracting(frame.name), second: request.extracting(frame.second))
-                keep(kind.isShareable(blocks: kind.blocks(request), serverIsPaused: false) ? 1 : 0)
+                keep(kind.isShareable(blocks: kind.blocks(request), writesWait: false) ? 1 : 0)
             }
         }
     }
