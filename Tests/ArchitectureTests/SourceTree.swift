@@ -38,9 +38,9 @@ struct SourceTree {
 
         /// The words in its code that look like type names, without duplicates.
         var namedTypes: Set<String> {
-            Set(
-                code.flatMap { $0.text.split { !$0.isLetter && !$0.isNumber && $0 != "_" } }.filter { $0.first?.isUppercase == true }.map(String.init)
-            )
+            let isSeparator: (Character) -> Bool = { !$0.isLetter && !$0.isNumber && $0 != "_" }
+            let words: [Substring] = code.flatMap { $0.text.split(whereSeparator: isSeparator) }
+            return Set(words.filter { $0.first?.isUppercase == true }.map { String($0) })
         }
 
         /// The functions and initialisers with a body of several lines, each with all its lines. Relies on the layout of `make format`.

@@ -37,6 +37,10 @@ public final class WrappedScripts {
 
     private func digest(of text: [UInt8]) -> [UInt8] {
         let bytes = sha1(text)
-        return (0..<2 * bytes.count).map { Self.digits[Int($0.isMultiple(of: 2) ? bytes[$0 / 2] >> 4 : bytes[$0 / 2] & 15)] }
+        return (0..<2 * bytes.count).map { (place: Int) -> UInt8 in
+            let byte: UInt8 = bytes[place / 2]
+            let digit: UInt8 = place.isMultiple(of: 2) ? byte >> 4 : byte & 15
+            return Self.digits[Int(digit)]
+        }
     }
 }

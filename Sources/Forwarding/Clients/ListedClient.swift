@@ -27,10 +27,11 @@ public struct ListedClient: Sendable {
 
     /// Its line, with all fields of Redis 7.0, because libraries expect them. Those about the server's own buffers are 0.
     public var line: String {
-        let flags = [
+        let letters: [(isSet: Bool, letter: String)] = [
             (isMonitor, "O"), (isSubscribed, "P"), (queuedCount != nil, "x"), (isBlocked, "b"), (isTracking, "t"), (tracksBroadcast, "B"),
             (isNotEvicted, "e"), (isNotTouching, "T"),
-        ].filter(\.0).map(\.1)
+        ]
+        let flags: [String] = letters.filter(\.isSet).map(\.letter)
         let libraryFields = library.map { " lib-name=\($0.name) lib-ver=\($0.version)" } ?? ""
         return """
             id=\(id) addr=\(address) laddr=\(localAddress) fd=-1 name=\(name) age=\(ageSeconds) idle=\(idleSeconds) \

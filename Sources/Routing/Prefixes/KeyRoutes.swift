@@ -148,9 +148,9 @@ public final class KeyRoutes: Sendable, Equatable {
         self.standaloneServers = standaloneServers
         self.otherDatabases = otherDatabases
         areAllStandalone = !routes.isEmpty && routes.allSatisfy(\.isStandalone)
-        let prefixed = routes.flatMap { [$0] + ($0.alias.map { [$0] } ?? []) }.filter { !$0.prefix.isEmpty }.sorted {
-            ($0.prefix[0], -$0.prefix.count) < ($1.prefix[0], -$1.prefix.count)
-        }
+        let rank: (Route) -> (UInt8, Int) = { ($0.prefix[0], -$0.prefix.count) }
+        let spellings: [Route] = routes.flatMap { (route: Route) -> [Route] in [route, route.alias].compactMap(\.self) }
+        let prefixed: [Route] = spellings.filter { !$0.prefix.isEmpty }.sorted { rank($0) < rank($1) }
         self.routes = prefixed
         beginnings = prefixed.map(\.prefix).map { (Self.firstWord(of: $0.span), ~(UInt64.max << (8 * $0.count))) }
         starts = (0...256).map { byte in UInt16(clamping: prefixed.firstIndex { Int($0.prefix[0]) >= byte } ?? prefixed.count) }
