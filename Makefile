@@ -49,7 +49,8 @@ RELEASE = mkdir -p .build/static && ln -sf "$$(clang -print-file-name=libstdc++.
 QUICK_BUILD = .build/quick/release
 QUICK_FLAGS = -c release --scratch-path .build/quick -debug-info-format none \
     $(addprefix -Xswiftc ,-Onone -enable-testing -DDEBUG -enforce-exclusivity=checked -use-ld=lld) \
-    $(addprefix -Xswiftc ,-no-emit-module-separately-wmo -index-ignore-system-modules)
+    $(addprefix -Xswiftc ,-no-emit-module-separately-wmo -index-ignore-system-modules) \
+    $(addprefix -Xswiftc -Xfrontend -Xswiftc ,-disable-incremental-llvm-codegen -disable-llvm-verify)
 # The folder of the program and the tests. The debug build compiles file by file, so it is the quicker one after a change.
 TEST_BUILD ?= $(if $(or $(ONLY),$(wildcard .build/debug/mastergate),$(filter $(STAGES),$(MAKECMDGOALS))),.build/debug,$(QUICK_BUILD))
 export TEST_BUILD
