@@ -30,7 +30,7 @@ import Testing
         return counts
     }
 
-    @Test("every rule holds in the fixed worlds, and each of them is exercised", arguments: 0..<parts)
+    @Test("every rule holds in the fixed worlds, and each of them is exercised", arguments: 0..<UInt64(Soak.quickShare(of: Int(parts))))
     func fixed(part: UInt64) {
         if let shown = Self.shown {
             if part == 0 { _ = counts([shown]) }

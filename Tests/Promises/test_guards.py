@@ -51,7 +51,8 @@ def check_ways(gate, guards, dice, about):
 @alone()
 def test_each_guard_holds_in_every_way_or_is_warned_of(cell):
     first = int(os.environ.get("SEED", "1"))
-    drawn = {f"seed {seed}": drawn_guards(random.Random(seed)) for seed in range(first, first + int(os.environ.get("POLICIES", "4")))}
+    count = int(os.environ.get("POLICIES", "1" if os.environ.get("FEWER_SEEDS") == "1" else "4"))
+    drawn = {f"seed {seed}": drawn_guards(random.Random(seed)) for seed in range(first, first + count)}
     fixed = {
         "both ports": [Guard("client.password", "YAML", "one-secret"), Guard("client.allow", "flag", HOST)],
         "a database": [Guard("http.tokens", "variable", "*")],

@@ -1,4 +1,5 @@
 import RESP
+import TestSupport
 import Testing
 
 /// A master comes to lack confirmed writes, and up to three real proxies must have it replaced.
@@ -8,7 +9,7 @@ import Testing
     enum Weakness { case noRescue, noFence }
 
     /// A seed chooses the number of instances, and the time of a full sync.
-    private static let seeds: Range<UInt64> = 1..<3
+    private static let seeds: Range<UInt64> = 1..<1 + UInt64(Soak.quickShare(of: 2))
 
     /// Returns what is wrong in the end.
     ///

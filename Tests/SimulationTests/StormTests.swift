@@ -48,16 +48,17 @@ import Testing
     /// Swift orders dictionaries differently in each process unless the variable says otherwise.
     @Test("a seed repeats exactly", .enabled(if: environment["SWIFT_DETERMINISTIC_HASHING"] == "1", "make test sets SWIFT_DETERMINISTIC_HASHING"))
     func repetition() throws {
-        let traces = try [0, 1, 2, 3, 0, 1, 2, 3].map { (seed: UInt64) in
-            try World.run(seed: seed) { world in
+        let seeds = Array(0..<Soak.quickShare(of: 4))
+        let traces = try (seeds + seeds).map { seed in
+            try World.run(seed: UInt64(seed)) { world in
                 _ = try Storm(world).play()
                 return world.timeline.trace
             }
         }
-        for seed in 0..<4 {
-            let difference = zip(traces[seed] + ["end"], traces[seed + 4] + ["end"]).first { $0 != $1 }
+        for seed in seeds {
+            let difference = zip(traces[seed] + ["end"], traces[seed + seeds.count] + ["end"]).first { $0 != $1 }
             #expect(difference == nil, "seed \(seed)")
         }
-        #expect(Set(traces).count == 4)
+        #expect(Set(traces).count == seeds.count)
     }
 }

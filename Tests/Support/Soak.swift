@@ -6,4 +6,7 @@ public enum Soak {
 
     /// Returns how many of `count` random cases run: all of them, or the first fifth.
     public static func share(of count: Int) -> Int { isOn ? count : count / 5 }
+
+    /// Returns how many of `count` fixed seeds run: all of them, or the first quarter with `FEWER_SEEDS=1`, as in `make test` outside CI.
+    public static func quickShare(of count: Int) -> Int { getenv("FEWER_SEEDS").map { String(cString: $0) } == "1" ? (count + 3) / 4 : count }
 }

@@ -1,7 +1,7 @@
 import Foundation
+import TestSupport
 
 /// The seeds of a random test. `STORMS=50` runs so many of them, from `STORM_FIRST` on, and `STORM_SEED=7` prints all that happens in one.
-/// `FEWER_SEEDS=1` runs the first quarter of a long series, as `make test` does outside CI.
 enum Seeds {
     /// Whether the tests run their own seeds, and each repeats exactly.
     static var areFixed: Bool {
@@ -12,7 +12,7 @@ enum Seeds {
     static func range(count: UInt64) -> Range<UInt64> {
         let environment = ProcessInfo.processInfo.environment.compactMapValues { UInt64($0) }
         let first = environment["STORM_SEED"] ?? environment["STORM_FIRST"] ?? 0
-        let usualCount: UInt64 = environment["FEWER_SEEDS"] == 1 && count >= 16 ? count / 4 : count
+        let usualCount: UInt64 = count >= 16 ? UInt64(Soak.quickShare(of: Int(count))) : count
         return first..<first + (environment["STORM_SEED"] == nil ? environment["STORMS"] ?? usualCount : 1)
     }
 }
