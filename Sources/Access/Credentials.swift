@@ -34,14 +34,6 @@ public struct Credentials: Sendable, Equatable {
         userBytes = user.map { Array($0.utf8) } ?? []
     }
 
-    /// Returns whether the password alone (`AUTH password`) is valid.
-    ///
-    /// If a user name is set, it may be omitted only if it is `default`, as in Redis.
-    public func verify(password candidate: Span<UInt8>) -> Bool {
-        let isRight = matches(candidate)
-        return isRight && (user == nil || isDocumented || isDefault(userBytes.span))
-    }
-
     /// Returns whether the user name and password (`AUTH user password`, HTTP Basic) are valid.
     ///
     /// If no user name is set, `default` and the empty name are accepted. Both parts are always compared, so the time taken does

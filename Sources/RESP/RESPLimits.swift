@@ -1,4 +1,4 @@
-/// Limits on requests and replies. The defaults are Redis's own where it has one.
+/// Limits on requests. The defaults are Redis's own where it has one.
 public struct RESPLimits: Sendable, Equatable {
     /// Largest bulk string in bytes (`proto-max-bulk-len`).
     public var bulkBytesMax: Int
@@ -6,8 +6,6 @@ public struct RESPLimits: Sendable, Equatable {
     public var argumentCountMax: Int
     /// Longest inline command and longest header line in bytes (`PROTO_INLINE_MAX_SIZE`).
     public var inlineBytesMax: Int
-    /// Deepest nesting of aggregates in a reply.
-    public var nestingDepthMax: Int
     /// Largest bulk string in bytes from a client that is not yet authenticated. Redis allows 16 KiB.
     public var unauthenticatedBulkBytesMax: Int
 
@@ -16,12 +14,11 @@ public struct RESPLimits: Sendable, Equatable {
 
     public init(
         bulkBytesMax: Int = 512 << 20, argumentCountMax: Int = 1 << 20, inlineBytesMax: Int = 64 << 10,
-        nestingDepthMax: Int = 128, unauthenticatedBulkBytesMax: Int = 16 << 10
+        unauthenticatedBulkBytesMax: Int = 16 << 10
     ) {
         self.bulkBytesMax = bulkBytesMax
         self.argumentCountMax = argumentCountMax
         self.inlineBytesMax = inlineBytesMax
-        self.nestingDepthMax = nestingDepthMax
         self.unauthenticatedBulkBytesMax = unauthenticatedBulkBytesMax
     }
 }

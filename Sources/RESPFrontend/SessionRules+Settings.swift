@@ -13,7 +13,7 @@ extension SessionRules {
     ) {
         let limits = RESPLimits(
             bulkBytesMax: settings.listen.maxBulkBytes, argumentCountMax: settings.listen.maxArguments,
-            inlineBytesMax: settings.listen.maxInlineBytes, nestingDepthMax: settings.listen.maxNesting,
+            inlineBytesMax: settings.listen.maxInlineBytes,
             unauthenticatedBulkBytesMax: settings.listen.maxRequestBeforeAuthBytes)
         self.init(
             kinds: kinds, tally: tally, knownLinkIDs: knownLinkIDs, newcomers: newcomers,

@@ -23,12 +23,6 @@ package struct SentinelReport: Sendable, Equatable {
     /// Whether the sentinel monitors this master.
     package var isMonitoring = true
 
-    /// The report of a sentinel that does not monitor this master.
-    package static let notMonitoring: SentinelReport = {
-        var report = SentinelReport()
-        report.isMonitoring = false
-        return report
-    }()
     /// The sentinel's own view of the master: `master`, plus `s_down`, `o_down` and `failover_in_progress` if they apply.
     package var flags: [String] = []
     /// Number of sentinels that must agree that the master is down. It does not affect which server is the master.

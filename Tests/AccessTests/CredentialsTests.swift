@@ -4,7 +4,7 @@ import Testing
 @Suite("Credentials") struct CredentialsTests {
     private func verify(_ credentials: Credentials, _ user: String?, _ password: String) -> Bool {
         let candidate = Array(password.utf8)
-        guard let user else { return credentials.verify(password: candidate.span) }
+        guard let user else { return credentials.verify(user: Array("default".utf8).span, password: candidate.span) }
         return credentials.verify(user: Array(user.utf8).span, password: candidate.span)
     }
 

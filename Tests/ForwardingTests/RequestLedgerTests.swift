@@ -167,14 +167,6 @@ import Testing
         expect(ledger.keptBytes, 0)
     }
 
-    @Test("if requests are not kept, everything lost has an unknown outcome")
-    func unkept() {
-        var ledger = RequestLedger(keepsRequests: false)
-        sent(&ledger, owner(1), "GET a", "SET a 1")
-        expect(ledger.keptBytes, 0)
-        #expect(ledger.removeAll(unsentBytes: 0, kinds: .standard).map(\.requests) == [[.unknown, .unknown]])
-    }
-
     @Test("what a server refused is given up once it has run a later write: it would run out of order")
     func disowned() {
         var ledger = RequestLedger()

@@ -131,7 +131,7 @@ import Testing
     @Test(
         "failures have the right status, header fields and length",
         arguments: [
-            (GatewayAnswer.masterUnavailable, 503, "Retry-After: 1"), (.outcomeUnknown, 504, ""), (.bodyTooLarge, 413, ""),
+            (GatewayAnswer.masterUnavailable, 503, "Retry-After: 1"), (.outcomeUnknown, 504, ""), (GatewayAnswer(.bodyTooLarge), 413, ""),
             (.requestTimeout, 408, ""), (.forbidden, 403, ""),
             (.unauthorized, 401, "WWW-Authenticate: Basic realm=\"mastergate\", charset=\"UTF-8\""),
             (GatewayAnswer(status: 400, message: "no"), 400, ""),

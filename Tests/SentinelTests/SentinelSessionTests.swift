@@ -260,3 +260,12 @@ enum Captured {
         #expect(event.details == payload)
     }
 }
+
+extension SentinelReport {
+    /// The report of a sentinel that does not monitor this master.
+    fileprivate static let notMonitoring: SentinelReport = {
+        var report = SentinelReport()
+        report.isMonitoring = false
+        return report
+    }()
+}

@@ -68,7 +68,7 @@ import Testing
         for name in ["app", "cache.shop", "cache.shop.svc.cluster.local"] {
             #expect(settings.service(named: name).map { settings.services[$0].name } == service.name)
         }
-        #expect(service.credentials?.verify(password: Array("secret".utf8).span) == true)
+        #expect(service.credentials?.verify(user: Array("default".utf8).span, password: Array("secret".utf8).span) == true)
         guard case .routes(let routes, let faults) = settings.pools[service.pool].source else { return #expect(Bool(false), "a service has routes") }
         #expect(faults == [Settings.Fault(kind: .delay, frequency: 20_000, delayMilliseconds: 1500, commands: ["get"])])
         #expect(routes.map(\.prefix) == ["user:", ""])
@@ -131,7 +131,7 @@ import Testing
             ])
         let service = loaded.settings.services[try #require(loaded.settings.service(named: "app"))]
         #expect(loaded.settings.pools[service.pool].routes.count == 2)
-        #expect(service.credentials?.verify(password: Array("new".utf8).span) == true)
+        #expect(service.credentials?.verify(user: Array("default".utf8).span, password: Array("new".utf8).span) == true)
         source.files["rules/a.yaml"] = "kind: [\n"
         let broken = try source.load()
         #expect(broken.documentProblems.first?.description.hasPrefix("rules/a.yaml:") == true)
@@ -143,7 +143,7 @@ import Testing
         let settings = try Source(isBroken ? Self.service.replacing("DELAY", with: "SLEEP") : Self.service).load().settings
         let service = settings.services[try #require(settings.service(named: "cache"))]
         #expect(service.credentials != nil)
-        #expect(service.credentials?.verify(password: [UInt8]().span) == false)
+        #expect(service.credentials?.verify(user: Array("default".utf8).span, password: [UInt8]().span) == false)
     }
 
     @Test(
@@ -189,7 +189,9 @@ import Testing
         _ = try source.load()
         source.files = ["rules/c.yaml": Self.service + "\n---\n" + Self.secret + "x: ["]
         let service = try source.load().settings.services.first { $0.name.hasPrefix("cache") }
-        #expect(service?.credentials?.verify(password: Array("secret".utf8).span) == true, "the file may have another name now")
+        #expect(
+            service?.credentials?.verify(user: Array("default".utf8).span, password: Array("secret".utf8).span) == true,
+            "the file may have another name now")
     }
 
     @Test(

@@ -70,7 +70,7 @@ import Testing
         fixture.files["next"] = Array("new\n".utf8)
         let settings = try fixture.load().settings
         func accepted(_ credentials: Credentials?) -> [String] {
-            ["old", "new", "web"].filter { credentials?.verify(password: Array($0.utf8).span) == true }
+            ["old", "new", "web"].filter { credentials?.verify(user: Array("default".utf8).span, password: Array($0.utf8).span) == true }
         }
         #expect(accepted(settings.listen.credentials) == ["old", "new"])
         #expect(accepted(settings.http.credentials) == ["web"])

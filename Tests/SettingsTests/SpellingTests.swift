@@ -177,8 +177,10 @@ import Testing
         let (expected, found) = (try clean.load(), try other.load())
         #expect(found.documentProblems == [] && found.warnings == expected.warnings)
         #expect(found.settings == expected.settings)
-        #expect(found.settings.listen.credentials?.verify(password: Array("s\u{E9}same".utf8).span) == true)
-        #expect(found.settings.services.first { $0.name.hasPrefix("cache") }?.credentials?.verify(password: Array("open".utf8).span) == true)
+        #expect(found.settings.listen.credentials?.verify(user: Array("default".utf8).span, password: Array("s\u{E9}same".utf8).span) == true)
+        #expect(
+            found.settings.services.first { $0.name.hasPrefix("cache") }?.credentials?.verify(
+                user: Array("default".utf8).span, password: Array("open".utf8).span) == true)
     }
 
     @Test(

@@ -55,7 +55,6 @@ public struct RequestLedger: ~Copyable {
     private var head = 0
     private var used = 0
     private var requests = KeptBytes()
-    private let keepsRequests: Bool
     /// An owner that does not mind waiting for others.
     public var bystander: Owner?
     /// Number of awaited replies.
@@ -64,12 +63,7 @@ public struct RequestLedger: ~Copyable {
     /// Number of requests that were ever answered or removed.
     public var answeredCount: Int { addedCount &- count }
 
-    /// - Parameter keepsRequests: whether requests are kept until they are answered, so that
-    ///   ``removeAll(unsentBytes:kinds:now:ageMax:judged:)`` can tell which to run again.
-    public init(keepsRequests: Bool = true) {
-        self.keepsRequests = keepsRequests
-        ring = .allocate(capacity: mask + 1)
-    }
+    public init() { ring = .allocate(capacity: mask + 1) }
 
     deinit { ring.deallocate() }
 
@@ -99,20 +93,20 @@ public struct RequestLedger: ~Copyable {
     public mutating func append(
         _ owner: Owner, _ bytes: UnsafeRawBufferPointer = UnsafeRawBufferPointer(start: nil, count: 0), count added: Int = 1, at now: Int = 0
     ) {
-        if keepsRequests { requests.append(bytes) }
-        note(owner, byteCount: keepsRequests ? bytes.count : 0, added, now)
+        requests.append(bytes)
+        note(owner, byteCount: bytes.count, added, now)
     }
 
     /// Adds `added` requests of `owner` that are being sent. `bytes` is not copied if nothing else is kept.
     public mutating func adopt(_ owner: Owner, _ bytes: [UInt8], count added: Int, at now: Int = 0) {
-        if keepsRequests { requests.adopt(bytes) }
-        note(owner, byteCount: keepsRequests ? bytes.count : 0, added, now)
+        requests.adopt(bytes)
+        note(owner, byteCount: bytes.count, added, now)
     }
 
     /// Adds a transaction of `owner` that was sent whole, from MULTI to EXEC. It counts as one request, with `replyCount` replies.
     public mutating func append(_ owner: Owner, transaction: UnsafeRawBufferPointer, replyCount: Int, at now: Int = 0) {
-        if keepsRequests { requests.append(transaction) }
-        note(owner, byteCount: keepsRequests ? transaction.count : 0, 1, now, transactionReplies: UInt16(clamping: replyCount))
+        requests.append(transaction)
+        note(owner, byteCount: transaction.count, 1, now, transactionReplies: UInt16(clamping: replyCount))
     }
 
     @inline(__always)
@@ -230,7 +224,7 @@ public struct RequestLedger: ~Copyable {
         return false
     }
 
-    /// Returns the kind of the command that is answered next; ``CommandKind/unknown`` if requests are not kept. Meant for errors,
+    /// Returns the kind of the command that is answered next; ``CommandKind/unknown`` if there is none. Meant for errors,
     /// which are few, because it may have to skip answered requests.
     public func nextKind(_ kinds: CommandKinds) -> CommandKind {
         guard used > 0 else { return .unknown }
@@ -268,7 +262,6 @@ public struct RequestLedger: ~Copyable {
     public mutating func handOverReads(
         _ kinds: CommandKinds, ownersMax: Int = .max, where isWanted: (Owner) -> Bool = { _ in true }
     ) -> [(owner: Owner, requests: [[UInt8]])] {
-        guard keepsRequests else { return [] }
         var owners: [Owner] = []
         var otherCounts: [Owner: Int] = [:]
         for index in 0..<used {
@@ -298,7 +291,7 @@ public struct RequestLedger: ~Copyable {
     ///
     /// - Parameter dropsWrites: whether other requests than reads may be given up too.
     public func isAbandoned(_ kinds: CommandKinds, dropsWrites: Bool = false, _ isThere: (Owner) -> Bool) -> Bool {
-        guard keepsRequests, used > 0 else { return false }
+        guard used > 0 else { return false }
         for index in 0..<used where isThere(ring[(head + index) & mask].owner) { return false }
         guard !dropsWrites else { return true }
         var offset = 0
@@ -316,8 +309,7 @@ public struct RequestLedger: ~Copyable {
 
     // MARK: Returned requests
 
-    /// Removes and returns the request that is answered next, and its owner. The request is empty if it was not kept. Returns nil
-    /// if none is awaited.
+    /// Removes and returns the request that is answered next, and its owner. Returns nil if none is awaited.
     public mutating func takeFirst() -> (owner: Owner, request: [UInt8])? {
         guard used > 0 else { return nil }
         let owner = ring[head].owner

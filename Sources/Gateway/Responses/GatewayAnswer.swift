@@ -197,8 +197,6 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
         status: 415, message: "a request's body is taken as it is, without Content-Encoding", fields: "Accept-Encoding: identity\r\n")
     /// 408: the request did not arrive in time.
     public static let requestTimeout = GatewayAnswer(status: 408, message: "the request took too long to arrive")
-    /// 413: see ``HTTPLimits/bodyBytesMax``.
-    public static let bodyTooLarge = GatewayAnswer(.bodyTooLarge)
     /// 413: the names of a client's channels take too much memory.
     public static let tooManyTopics = GatewayAnswer(status: 413, message: "the names of channels take more than failover.client_memory allows")
     /// 502: the reply from Redis cannot be shown in the requested format.

@@ -13,7 +13,7 @@ final class AdminConsole {
     }
 
     static let limits = RESPLimits(
-        bulkBytesMax: 1024, argumentCountMax: 16, inlineBytesMax: 1024, nestingDepthMax: 4, unauthenticatedBulkBytesMax: 1024)
+        bulkBytesMax: 1024, argumentCountMax: 16, inlineBytesMax: 1024, unauthenticatedBulkBytesMax: 1024)
 
     private var mayCommand: Bool
     private let token: Secret?

@@ -6,7 +6,7 @@ import Sentinel
 /// One client of the ``SentinelFront``.
 final class SentinelFrontConnection: StreamSocketDelegate {
     private static let limits = RESPLimits(
-        bulkBytesMax: 1024, argumentCountMax: 128, inlineBytesMax: 1024, nestingDepthMax: 4, unauthenticatedBulkBytesMax: 1024)
+        bulkBytesMax: 1024, argumentCountMax: 128, inlineBytesMax: 1024, unauthenticatedBulkBytesMax: 1024)
     private static let unreadBytesMax = 256 << 10
 
     private let front: SentinelFront

@@ -21,7 +21,6 @@ final class ReplicaInquiry {
     private var testified: ((ReplicaTestimony?) -> Void)?
     private var obeyed: ((ReplyValue?) -> Void)?
     private var lastReply: ReplyValue?
-    private(set) var testimony: ReplicaTestimony?
 
     init(_ context: WatchContext, _ endpoint: Endpoint, clusterTag: String?) {
         self.endpoint = endpoint
@@ -112,11 +111,7 @@ final class ReplicaInquiry {
         end(testimony)
     }
 
-    private func end(_ result: ReplicaTestimony?) {
-        guard let done = testified.take() else { return }
-        testimony = result
-        done(result)
-    }
+    private func end(_ result: ReplicaTestimony?) { testified.take()?(result) }
 }
 
 extension ReplicaTestimony {
