@@ -34,7 +34,7 @@ import Testing
         "the marker is a replicated command unless the server is known to need none",
         arguments: [
             (ServerVersion.beforeHello, "PinG"), (ServerVersion(6, 2), "HellO"), (ServerVersion(7, 0), "HellO"), (ServerVersion(7, 2), "FunctioN"),
-            (ServerVersion(10, 0), "FunctioN"), (nil, "FunctioN"),
+            (ServerVersion(10, 0), "FunctioN"),
         ] as [(ServerVersion?, String)])
     func marker(version: ServerVersion?, name: String) {
         let all = wait("WAIT 1 0", version).requests
@@ -43,6 +43,16 @@ import Testing
         let words = RequestArguments.all(of: first.span)
         #expect(words.first == bytes(name))
         #expect(sent.dropFirst() == [request("WAIT 1 0")])
+    }
+
+    @Test("a server of unknown version is asked for it, and needs the marker only if it is new", arguments: [("6.2.6", true), ("7.2.0", false)])
+    func unknownVersion(version: String, isConfirmed: Bool) {
+        let wait = wait("WAIT 1 0", nil)
+        let sent = KeptRequest.all(in: wait.requests.span)
+        #expect(sent.map { text(RequestArguments.all(of: $0.span)[0]) } == ["HellO", "FunctioN", "WAIT"])
+        let greeting = "*2\r\n$7\r\nversion\r\n$5\r\n\(version)\r\n"
+        #expect(outcome(wait, greeting + "-ERR unknown command\r\n:1\r\n").isConfirmed == isConfirmed)
+        #expect(outcome(wait, greeting + "+OK\r\n:1\r\n") == (":1\r\n", true))
     }
 
     @Test("the client gets the number and all messages, but not the marker's reply") func passes() {

@@ -22,6 +22,9 @@ public struct ReplicaWait {
     public let requests: [UInt8]
     /// The least numbers that satisfy the client, in the order of the reply.
     private let wanted: [Int64]
+    /// Whether a HELLO precedes the marker, because the server's version is not known. If that version is old, the HELLO is marker enough.
+    private var awaitsVersion = false
+    private var needsMarker = true
     private var awaitsMarker = true
     private var refusal: [UInt8]?
     private var framer = ReplyFramer()
@@ -36,7 +39,8 @@ public struct ReplicaWait {
     public init(_ request: Span<UInt8>, version: ServerVersion?, hasAllWrites: Bool) {
         wanted = RequestArguments.all(of: request).dropFirst().dropLast().map { Decimal.parse($0.span) ?? .max }
         if hasAllWrites {
-            requests = Self.marker(version) + [UInt8](request)
+            awaitsVersion = version == nil
+            requests = (awaitsVersion ? OwnCommand.encode("HELLO") : []) + Self.marker(version) + [UInt8](request)
         } else {
             // Replies keep their order if the error takes the place of a real one.
             requests = OwnCommand.encode("PING")
@@ -76,8 +80,13 @@ public struct ReplicaWait {
             start = piece.upperBound
             guard end != nil, !isInMessage else { continue }
             let whole = exchange(&reply, with: [])
+            if exchange(&awaitsVersion, with: false) {
+                var reader = ReplyReader()
+                needsMarker = !Self.followsAnyCommand(ReplyValue(whole.span, reader: &reader).flatMap(ServerVersion.init))
+                continue
+            }
             if exchange(&awaitsMarker, with: false) {
-                if whole.first == UInt8(ascii: "-") { refusal = Self.refusedPrefix + whole.dropFirst() }
+                if needsMarker, whole.first == UInt8(ascii: "-") { refusal = Self.refusedPrefix + whole.dropFirst() }
                 continue
             }
             // The server's own error says more, and may mean that it is no master.
