@@ -166,6 +166,15 @@ ALLOWED = [
         "`SUNSUBSCRIBE` is accepted on Redis 6.2 too", COLLECTING, "SUNSUBSCRIBE", r".\[\$sunsubscribe", "-ERR unknown command", same_state=True
     ),
     Inherent(
+        "`RESET` needs no login, although Redis 6.2.6 asks for one",
+        ("client_password", "client_users"),
+        "RESET",
+        r"\+RESET",
+        "-NOAUTH",
+        same_state=True,
+        page="RareDifferences.md",
+    ),
+    Inherent(
         ANOTHER_ERROR,
         COLLECTING,
         "",
