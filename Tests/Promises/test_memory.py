@@ -119,7 +119,8 @@ def test_rest_of_a_refused_value_does_not_run(cell, megabytes):
 def test_large_result_of_a_transaction_needs_little_memory(cell):
     size, count = MEGABYTE // 2, 96
     cell.home.master.direct.must("SET", cell.key(), "x" * size)
-    gate = cell.own_gate()
+    # Results of writes are read ahead of the client up to this limit, so with the default the peak would depend on the client's speed.
+    gate = cell.own_gate({"client.output_limit": "8mb"})
     client = cell.connect(gate)
     # The first transaction takes a link of its own, and later ones may share one.
     assert client.transaction(["STRLEN", cell.key()]) == [size]
