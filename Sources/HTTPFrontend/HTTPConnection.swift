@@ -369,7 +369,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         switch plan {
         case .respond(let answer, let framing): work.backlog.append(.respond(answer, isLast ? framing.closing : framing))
         case .health(let question, let framing):
-            let isReady: Bool = pool.isServing || question == .hasMasterOrHolds && pool.awaitsNextMaster
+            let isReady: Bool = question == .hasMasterOrHolds ? pool.servesOrHolds : pool.isServing
             let answer: GatewayAnswer = question == .isRunning ? .alive : context.awaitsDocuments ? .documentsUnknown : isReady ? .ready : .notReady
             work.backlog.append(.respond(answer, isLast ? framing.closing : framing))
         case .upgrade(let start): work.backlog.append(.upgrade(start))

@@ -62,6 +62,19 @@ import Testing
         }
     }
 
+    @Test("routes alone make no instance ready for a load balancer") func readinessOfRoutes() throws {
+        try World.run { world throws in
+            world.flags = ["config": "pools: {a: {servers: redis0}, b: {servers: redis1}}\nroutes: [{prefix: 'b:', pool: b}, {pool: a}]"]
+            for server in world.servers { server.crash() }
+            let proxy = try world.startProxy()
+            world.timeline.run(for: 1000)
+            #expect(isReadyOrHolding(proxy, in: world) == false)
+            world.servers[0].restart()
+            world.timeline.run(for: 2000)
+            #expect(isReadyOrHolding(proxy, in: world) == true)
+        }
+    }
+
     @Test("no thread refuses a command after another has reached the master again") func threadsAgree() throws {
         try withProxy(flags: ["upstream": "redis0"]) { world, proxy in
             let clients = (0..<VirtualProxy.workerCount).map { _ in PlainClient(of: proxy, in: world) }

@@ -136,15 +136,15 @@ final class AdminEndpoint {
 
     /// Returns the readiness of one pool, or of the process if `name` is nil.
     ///
-    /// - Parameter holding: the indexes of pools that count as usable.
-    private func readiness(of name: String?, holding: Set<Int> = []) -> AdminPage {
+    /// - Parameter holding: see ``Readiness/problem(_:holding:)``.
+    private func readiness(of name: String?, holding: Set<Int>? = nil) -> AdminPage {
         guard let name else {
             let problem = Readiness.problem(control, holding: holding)
             let text = problem ?? Readiness.text(despite: control.health.findings)
             return AdminPage(status: problem == nil ? 200 : 503, text: text + "\n")
         }
         guard let pool = control.pools.current.first(where: { $0.name == name }) else { return noSuchPool("no such pool") }
-        let problemOfPool: String? = holding.contains(pool.context.pool) ? nil : Readiness.problem(of: pool, control)
+        let problemOfPool: String? = (holding ?? []).contains(pool.context.pool) ? nil : Readiness.problem(of: pool, control)
         let problem = Readiness.problemOfProcess(control) ?? problemOfPool
         let text = problem ?? Readiness.text(despite: control.health.findings.filter { $0.pool == name })
         return AdminPage(status: problem == nil ? 200 : 503, text: text + "\n")

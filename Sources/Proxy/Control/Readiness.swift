@@ -7,10 +7,11 @@ import Watch
 enum Readiness {
     /// Returns why the process is not ready; nil if as many pools are usable as the setting `readiness` demands.
     ///
-    /// - Parameter holding: the indexes of pools that count as usable.
-    static func problem(_ control: ControlPlane, holding: Set<Int> = []) -> String? {
+    /// - Parameter holding: for a load balancer, the indexes of pools that count as usable. Routes then count for nothing, as they have no master.
+    static func problem(_ control: ControlPlane, holding: Set<Int>? = nil) -> String? {
         if let problem = problemOfProcess(control) { return problem }
-        let (pools, problems) = (control.pools.current, problems(control, holding: holding))
+        let pools: [WatchedPool] = control.pools.current.filter { holding == nil || $0.settings.routes.isEmpty }
+        let problems: [String] = problems(control, holding: holding ?? [])
         let isReady = control.settings.needsAllPools ? problems.isEmpty : problems.count < pools.count
         return isReady ? nil : problems.joined(separator: "; ")
     }
@@ -41,7 +42,7 @@ enum Readiness {
         guard !lacking.isEmpty, let first = control.workerMailboxes.first else { return done([]) }
         let question: @Sendable (Worker) -> [Int] = { worker in
             let pools = worker.context.pools
-            return lacking.filter { pools.indices.contains($0) && pools[$0].awaitsNextMaster }
+            return lacking.filter { pools.indices.contains($0) && pools[$0].servesOrHolds }
         }
         control.ask([first], question) { done(Set($0.joined())) }
     }

@@ -176,8 +176,8 @@ public final class UpstreamPool {
     /// Whether an outage of all that it stands for has outlasted the hold, so that nothing waits for it. A pause has its own limit.
     public var isGivenUp: Bool { hasOutlastedHold(outage) || !topology.isPaused && serverGroup?.isGivenUp == true }
 
-    /// Whether it has had a master, and commands would still wait for the next one.
-    public var awaitsNextMaster: Bool { hasHadMaster && !isGivenUp }
+    /// Whether it has a master, or has had one and commands still wait for the next.
+    public var servesOrHolds: Bool { hasHadMaster && !isGivenUp }
 
     private var hasHadMaster: Bool { serverGroup?.members.contains(where: \.hasHadMaster) ?? (lastRoute != nil) }
 
