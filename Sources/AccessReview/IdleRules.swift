@@ -73,6 +73,9 @@ struct IdleRules {
         let name: String = "rule \(index + 1)"
         guard !audiences.isEmpty else { return "\(name) \(IdleGuards.problem). Rules hold only for HTTP, and http.address is off" }
         let listsCommands: Bool = !rule.allowed.isEmpty && !rule.allowed.contains(.every)
+        if listsCommands, rule.denied.contains(.every) {
+            return "\(name) allows nothing, because its `-*` wins within one rule. Write `-*` as a rule of its own, before the rule that allows"
+        }
         let denial = CommandRule(range: rule.login == nil ? rule.range : nil, isDirect: rule.isDirect, login: rule.login, denied: [.every])
         let place: String = rule.login == nil ? "it" : "the first rule of that login, with its password in place of the stars"
         let cure: String = "To allow only what the rule names, put the rule `\(denial.text(showsLogin: false))` before \(place)"

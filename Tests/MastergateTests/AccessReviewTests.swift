@@ -37,6 +37,7 @@ import Testing
         arguments: [
             ("client.password: ''", "client.password: is empty"), ("client: {password: p, allow: []}", "client.allow: is empty"),
             ("client.password: p\nhttp.acl: ['auth=reader:r +get ~app:*']", "`auth=reader:******** -*`"),
+            ("client.password: p\nhttp.acl: ['auth=reader:r -* +get']", "its `-*` wins within one rule"),
             ("client.password: p\nhttp.acl: ['-debug', 'auth=user:r +debug']", "may also run FLUSHALL"),
             ("client.password: p\nhttp.acl: ['+* -flushall', 'auth=reader:r +get']", "`auth=reader:******** -*`"),
             ("client.password: p\nhttp.acl: ['ip=10.0.0.0/8 +*']", "`http.acl_default: deny`"),
