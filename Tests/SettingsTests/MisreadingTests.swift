@@ -10,7 +10,10 @@ import Testing
         let anyText = ["None", "off", "$NAME", "%NAME%", "{{ name }}", "env:NAME", "name # comment"]
         let hostFields = ["7379", ".example.org", "ops.example:443", "10.0.0.256", "off"]
         switch key.type {
-        case .secret, .secrets: return (["off", "false", "None", "null", "true", "<no value>", "0"], ["k3Jx9sPq2Lm", "value:off"])
+        case .secret, .secrets:
+            let unfilled = ["off", "false", "None", "null", "true", "<no value>", "0", "${{ secrets.PW }}", "$redis_password", "<password>"]
+            let wrapped = ["Bearer k3Jx", "REDIS_PASSWORD=k3Jx", "redis://:k3Jx@redis"] + (key.type.isList ? ["k3Jx 9sPq"] : [])
+            return (unfilled + wrapped, ["k3Jx9sPq2Lm", "value:off", "QUJDREVGRw==", "value:k3Jx 9sPq"])
         case .size(let range, let isZeroSpecial):
             let standard = Quantity.size.parse(key.defaultText) ?? 0
             let small = standard == 1024 ? [] : [1, 16, 64].filter(range.contains).map(String.init)
@@ -41,7 +44,10 @@ import Testing
         case .texts(.keyPattern): return (["true", "config:", "^config:", "config:.*", "a:1 b:2", "user:?"], ["config:*", "env:*", "motd"])
         case .rules:
             return (
-                ["auth=a:pw +get, +set", "ip=10.0.0.0/8 +get, +set", "auth=a:pw +get, -del, +set", "auth=a:pw ~a:*, ~b:*", "+get ~app:"],
+                [
+                    "auth=a:pw +get, +set", "ip=10.0.0.0/8 +get, +set", "auth=a:pw +get, -del, +set", "auth=a:pw ~a:*, ~b:*", "+get ~app:",
+                    "+get ~^app:.*", "+get ~$APP:*",
+                ],
                 ["-*, auth=a:pw +get +set", "+get, auth=a:pw +set", "auth=a:pw +get, auth=b:pw +set", "auth=a:pw +get, -del"]
             )
         case .boolean, .integer, .duration, .shortDuration, .fileMode, .choice, .listeners, .listener, .routes, .faults, .move: return ([], [])
@@ -65,7 +71,7 @@ import Testing
         var scopedTypes: Set<String> = []
         for key in SettingKey.all + Self.scopedKeys.filter({ scopedTypes.insert($0.type.placeholder).inserted }) {
             let (doubted, sound) = Self.samples(for: key)
-            for text in doubted where AddressURLs.takesURLs(key) || !text.hasPrefix("redis://") {
+            for text in doubted where AddressURLs.takesURLs(key) || text != "redis://6380" {
                 let found = messages(key, text)
                 #expect(found.map { $0.isWarning && $0.key == key.path } == [true], "\(key.path): \(text) gets \(found)")
                 #expect(!key.type.isSecret || !found.contains { $0.message.contains(text) }, "\(key.path): \(text) is shown")

@@ -20,9 +20,7 @@ enum SecretCheck {
         guard placeholder?.count != bare.utf8.count else {
             throw SettingFault("is a placeholder such as ${NAME} that nobody has filled in; fill it in (a setting can name a variable as env:NAME)")
         }
-        if placeholder != nil || InputText.variable(bare) != nil || bare.hasPrefix("{{") && bare.hasSuffix("}}")
-            || bare.hasPrefix("%") && bare.hasSuffix("%")
-        {
+        if placeholder != nil || looksLikePlaceholder(bare) && !isKeyword(bare) {
             return "looks like a placeholder that nobody has filled in, and is the secret as it stands (a setting can name a variable as env:NAME)"
         }
         if ["file:", "env:"].contains(where: bare.lowercased().hasPrefix) {
@@ -32,7 +30,12 @@ enum SecretCheck {
             return "looks like a keyword, but is the secret as it stands, and anybody can guess it. To do without a secret, remove it; "
                 + "otherwise write a random secret"
         }
-        if InputText.unquoted(text) != nil { return "is in quotes, which are a part of the secret; remove them" }
+        if isWrapped(bare) {
+            return "looks like a header, a URL or a line of an environment file, but all of it is the secret; keep only the secret itself"
+        }
+        if InputText.unquoted(text) != nil || bare.hasPrefix("\u{201C}") && bare.hasSuffix("\u{201D}") {
+            return "is in quotes, which are a part of the secret; remove them"
+        }
         if let name = InputText.invisible(in: text) { return "holds \(name), which is a part of the secret; type it again" }
         if zip(bare.utf8, bare.utf8.dropFirst()).contains(where: { $0 == ASCII.space && $1 == UInt8(ascii: "#") }) {
             return "is a secret with its # and all that follows; if that is a comment, remove it"
@@ -41,6 +44,23 @@ enum SecretCheck {
             return "has several lines, which together are one secret; keep only the secret's line"
         }
         return bare == text ? nil : "begins or ends with a blank or a line break, which is a part of the secret; remove it"
+    }
+
+    private static func looksLikePlaceholder(_ text: String) -> Bool {
+        let isVariable: Bool = InputText.variable(text.contains("_") ? text.uppercased() : text) != nil
+        return isVariable || [("{{", "}}"), ("${{", "}}"), ("%", "%"), ("<", ">")].contains { text.hasPrefix($0) && text.hasSuffix($1) }
+    }
+
+    private static func isWrapped(_ text: String) -> Bool {
+        let name: Substring = text.prefix { $0.isUppercase || $0 == "_" }
+        let isAssignment: Bool = ["PASSWORD", "TOKEN", "SECRET"].contains(where: name.hasSuffix) && text[name.endIndex...].hasPrefix("=")
+        return isAssignment || ["bearer ", "redis://", "rediss://"].contains(where: text.lowercased().hasPrefix)
+    }
+
+    /// Returns why an item of a list may be meant as several secrets; nil if nothing speaks for that.
+    static func doubtAsSeveral(_ secret: Secret) -> String? {
+        guard secret.revealedBytes.contains(where: " ;".utf8.contains) else { return nil }
+        return "an item with a space or a semicolon is read as one secret. Separate secrets by commas, or write value: before that item"
     }
 
     /// Returns whether `text` is written like the path of a file. Random text in base64 can begin with a slash, but hardly with a word.

@@ -49,7 +49,9 @@ package struct ResolvedSettings: Sendable {
                     let found = try reference.resolve(isList: key.type == .secrets, environment: input.environment, readFile: input.readFile)
                     self[entryOf: key]?.secrets += found.secrets
                     errors += found.doubts.map { .warning(source(of: key), key: key.path, $0) }
-                    if case .value(let text) = reference, let doubt = SecretCheck.doubtAsPath(text, of: key.path, isFile: input.isFile) {
+                    guard case .value(let text) = reference else { continue }
+                    let several: String? = key.type == .secrets && found.doubts.isEmpty ? SecretCheck.doubtAsSeveral(text) : nil
+                    if let doubt: String = SecretCheck.doubtAsPath(text, of: key.path, isFile: input.isFile) ?? several {
                         errors.append(.warning(source(of: key), key: key.path, doubt))
                     }
                 } catch {

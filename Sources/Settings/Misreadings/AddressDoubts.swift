@@ -10,7 +10,7 @@ enum AddressDoubts {
             return doubt
         }
         let reading: String = "\(QuotedText.message(host)) is read as the name of a host"
-        if host.utf8.allSatisfy(ASCII.isDigit) { return "\(reading). A port needs its host, as in 127.0.0.1:\(host)" }
+        if UInt16(host) != nil { return "\(reading). A port needs its host, as in 127.0.0.1:\(host)" }
         return isPossibleName(host) ? nil : "\(reading), but no host can have that name. Write a name such as redis.example, or an address"
     }
 

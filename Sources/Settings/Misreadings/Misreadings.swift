@@ -18,7 +18,8 @@ struct Misreadings {
     var warnings: [SettingsError] {
         let ofItems: [SettingsError] = entry.items.compactMap { item in doubt(about: item.text).map { .warning(item.source, key: key.path, $0) } }
         let prefixes: [String] = entry.known.map { $0.routes.map(\.prefix) + $0.faults.map(\.prefix) } ?? []
-        let ofWhole: [String] = prefixes.compactMap(PatternDoubts.aboutPrefix) + (key.type == .rules ? RuleDoubts(entry.items).all : [])
+        let ofTags: [String] = (entry.known?.routes ?? []).compactMap { TextDoubts.aboutVariable(in: $0.hashTag) }
+        let ofWhole: [String] = prefixes.compactMap(PatternDoubts.aboutPrefix) + ofTags + (key.type == .rules ? RuleDoubts(entry.items).all : [])
         return ofItems + ofWhole.map { .warning(entry.source, key: key.path, $0) }
     }
 

@@ -9,13 +9,20 @@ enum PatternDoubts {
     }
 
     static func aboutPrefix(_ text: String) -> String? {
-        guard text.contains("*") || hasSyntax(text) else { return nil }
+        guard text.contains("*") || hasSyntax(text) || isNoGlob(text) else { return nil }
         return
             "the prefix \(QuotedText.message(text)) is read letter by letter, not as a pattern. Write only the beginning of the keys, such as \"user:\""
     }
 
+    /// Returns whether `text` looks like a regular expression, a list or a variable.
+    static func isNoGlob(_ text: String) -> Bool {
+        isRegularExpression(text) || text.contains("*,") || text.contains(":,") || TextDoubts.aboutVariable(in: text) != nil
+    }
+
+    private static func isRegularExpression(_ text: String) -> Bool { text.hasPrefix("^") || text.hasSuffix(":.*") }
+
     /// Returns whether `text` looks like a regular expression, a pattern of Redis's ACL, or a glob beyond the star.
     private static func hasSyntax(_ text: String) -> Bool {
-        text.hasPrefix("^") || text.hasPrefix("~") || text.hasSuffix(":.*") || text.hasSuffix("?") || text.contains(":[")
+        isRegularExpression(text) || text.hasPrefix("~") || text.hasSuffix("?") || text.contains(":[")
     }
 }

@@ -1,6 +1,6 @@
 import Access
 
-/// Finds the rules that a comma has cut in two, and the patterns that lack their star. It shows no text of a rule, which may hold a password.
+/// Finds the rules that a comma has cut in two, and the patterns that are no globs of what they mean. It shows no text of a rule, which may hold a password.
 struct RuleDoubts {
     private(set) var all: [String] = []
 
@@ -17,8 +17,10 @@ struct RuleDoubts {
                         + "Otherwise write the rules as a list of quoted texts. `mastergate check-config --access` shows who may do what")
             }
             if rule.login != nil || rule.range != nil { limited = (number, rule) }
-            let patterns: [[UInt8]] = (rule.keyPatterns ?? []) + (rule.channelPatterns ?? [])
-            if patterns.contains(where: { $0.last == UInt8(ascii: ":") }) {
+            let patterns: [String] = ((rule.keyPatterns ?? []) + (rule.channelPatterns ?? [])).map { String(decoding: $0, as: UTF8.self) }
+            if patterns.contains(where: PatternDoubts.isNoGlob) {
+                all.append("a pattern of rule \(number) is read as one glob, not as a regular expression, a list or a variable. Write ~app:* ~web:*")
+            } else if patterns.contains(where: { $0.hasSuffix(":") }) {
                 all.append("a pattern of rule \(number) ends in a colon, so it is read as one whole name. Add a * for all names with that prefix")
             }
         }

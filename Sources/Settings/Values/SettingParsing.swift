@@ -72,7 +72,7 @@ extension SettingType {
             return .faults([])
         case .ranges:
             do { return .ranges([try CIDRRange(parsing: text)]) } catch {
-                throw SettingFault("\(QuotedText.message(text)) \(error)")
+                throw text.contains(" ") ? expected(text) : SettingFault("\(QuotedText.message(text)) \(error)")
             }
         }
     }
