@@ -16,6 +16,15 @@ import Testing
         return scene.world.timeline.trace.dropFirst(before).filter { $0.contains(" proxy: ") }
     }
 
+    @Test("a start says once that it serves, and a failover does not say it again") func ready() throws {
+        try play { scene in
+            _ = logOfCrash(in: scene)
+            let lines = log(of: scene.world).filter { $0.contains("proxy: ready") }
+            let fields = "http=127.0.0.1:7379,[::1]:7379 master=\(scene.world.servers[0].endpoint) redis=127.0.0.1:6379,[::1]:6379"
+            #expect(lines.map { $0.hasSuffix(fields) } == [true], "\(lines)")
+        }
+    }
+
     @Test("each step has one short line") func steps() throws {
         try play { scene in
             let lines = logOfCrash(in: scene)

@@ -310,7 +310,12 @@ extension ControlPlane: RouteSink {
 struct ControlDoor: ControlEvents {
     let mailbox: Mailbox<ControlPlane>
 
-    func loop(_ loop: Int, serves pool: Int, generation: UInt64?) { mailbox.post { $0.pools.all[pool].context.routes.loopServes(loop, generation) } }
+    func loop(_ loop: Int, serves pool: Int, generation: UInt64?) {
+        mailbox.post { control in
+            control.pools.all[pool].context.routes.loopServes(loop, generation)
+            control.health.reviewReadiness()
+        }
+    }
 
     func loop(_ loop: Int, sleptFor milliseconds: Int, doubts: [Int]) {
         mailbox.post { control in

@@ -28,6 +28,7 @@ final class Health {
     private(set) var criticalSince: Int?
     private var tick = 0
     private var log = FindingLog()
+    private var readyLine = ReadyLine()
     /// By the index of the pool.
     private var droppedCopies: [Int] = []
     private var droppingPools: Set<Int> = []
@@ -63,6 +64,9 @@ final class Health {
 
     func stop() { timer = nil }
 
+    /// A loop that begins to serve is the usual last step. Each tick covers the others, such as a late node of a cluster.
+    func reviewReadiness() { readyLine.writeIfDue(control) }
+
     /// Checks `pool` afresh, and passes on why a planned failover would end badly; nil if nothing says so.
     func vetFailover(of pool: WatchedPool, _ done: @escaping (Finding?) -> Void) {
         checkups.ask(pool, .audit, listsClients: true)
@@ -76,6 +80,7 @@ final class Health {
     private func timePassed() {
         tick += 1
         guard control.tenure != .retired else { return }
+        reviewReadiness()
         let findings = findings
         criticalSince = findings.contains { $0.severity == .critical } ? criticalSince ?? MonotonicClock.wallMilliseconds() : nil
         guard tick >= Self.firstRoundTick || criticalSince != nil else { return }
