@@ -15,7 +15,7 @@ ask_self() { ask_redis 127.0.0.1 "$@"; }
 
 # Tells the sentinels, and those who ask below, that this server is nobody's successor any more. The start script forgets it.
 ask_self CONFIG SET replica-priority 0 >/dev/null || true
-WITHOUT_HANDOVER="commands wait until the sentinels have noticed its end, and a successor may lack its last writes"
+WITHOUT_HANDOVER="commands wait until the sentinels have noticed the loss, and the last writes may be lost"
 case $(ask_self ROLE | head -n 1) in
 master) ;;
 slave) exit 0 ;;
@@ -155,7 +155,7 @@ while :; do
         sleep 0.1
     done
     if [ "$answer" = no ]; then
-        say "no other server stays: this one keeps its role"
+        say "no other server can take over, so this one stops as the master"
         break
     elif [ "$answer" = yes ]; then
         # One of them is enough: a second failover that begins while one is under way is refused.
