@@ -2,8 +2,8 @@
 # make test            every unit test, the simulation, and the promises of the main job; needs only a Swift toolchain and apt
 #                      (ONLY=Sentinel builds and runs one module's tests; ONLY='Promises Unseen' runs the suites with those words)
 # make ci              what must hold before a change lands; .ci/run does the same
-# make release-check   what must hold before a release, with the shipped program. It resumes; STAGE=pods repeats that stage
-# make long-check      sanitizers, fuzzing, soaks and long storms, for many hours. It resumes too
+# make release-check   that, and what must hold before a release. It resumes; STAGE=pods repeats that stage
+# make long-check      only sanitizers, fuzzing, soaks and long storms, for many hours. It resumes too
 # make stages          lists the stages of those four levels
 # make NAME            runs one of them, such as make guides (PROGRAM=/path/to/mastergate tests that program)
 # make debug-program   the program with debug information, which rebuilds only what has changed; demo and test then use that build
