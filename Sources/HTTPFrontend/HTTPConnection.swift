@@ -548,6 +548,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     // MARK: Waiting, and time
 
+    var waitingClient: RequestLedger.Owner? { owner }
     func masterMayBeReachable() { pump() }
     func masterWasLost() { waiting.review() }
 

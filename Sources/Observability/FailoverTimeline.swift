@@ -42,10 +42,8 @@ package struct FailoverRecord: Sendable, Equatable {
     package internal(set) var switchedAfterMilliseconds: Int?
     /// What happened to links and commands in the meantime.
     package internal(set) var linksCut = 0
-    /// How often a client has begun to wait. A client that is refused begins again with its next command.
+    /// How many clients have waited.
     package internal(set) var clientsHeld = 0
-    /// The same before the first refusal, up to which each client counts once.
-    var clientsHeldBeforeFailures: Int = 0
     /// Time from the first sign until commands were seen to be refused; nil if none were.
     var failingAfterMilliseconds: Int?
     package internal(set) var requestsRunAgain = 0
@@ -143,9 +141,6 @@ package struct FailoverTimeline: Sendable {
     /// Returns whether commands have begun to fail since the last sample.
     package mutating func sampled(_ counters: PoolCounters, now: Int) -> Bool {
         guard awaitsFailures else { return false }
-        if counters.refusedNoMaster == before.refusedNoMaster {
-            current?.clientsHeldBeforeFailures = counters.clientsHeld - before.clientsHeld
-        }
         let earlier: Int = refusalsAtStart ?? counters.refusedNoMaster
         refusalsAtStart = earlier
         guard counters.refusedNoMaster > earlier else { return false }

@@ -3,7 +3,7 @@ package struct PoolCounters: Sendable, Equatable {
     /// Clients connected now, and those of them that wait for the master.
     package var clients = 0
     package var clientsWaiting = 0
-    /// How often a client has begun to wait for the master.
+    /// The clients that have waited for the master, each once in an outage.
     package var clientsHeld = 0
     /// Commands in flight now while nothing more is sent to the master; blocking commands are left out.
     package var inFlightWhileHeld = 0

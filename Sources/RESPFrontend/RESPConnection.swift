@@ -586,6 +586,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     var goesFirst: Bool { session.needsRestoration }
+    var waitingClient: RequestLedger.Owner? { owner }
     func masterMayBeReachable() { proceed() }
     func masterWasLost() { closeWhenSettled() }
     func searchEnded() { proceed() }

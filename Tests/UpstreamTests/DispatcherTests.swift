@@ -61,6 +61,29 @@ import Testing
         #expect(!client.dispatcher.isOverdue(at: pool, now: end))
     }
 
+    @Test("a client counts as held once in each outage, however often it begins to wait") func heldOnce() throws {
+        let loop = try MemoryLoop()
+        let pool = loop.context.pools[0]
+        let clients = [loop.client(of: pool), loop.client(of: pool)]
+        func waitThreeTimes() {
+            for client in clients + clients + clients {
+                client.dispatcher.wait(for: .link, at: pool, client)
+                client.dispatcher.stopWaiting(at: pool, client)
+            }
+        }
+        waitThreeTimes()
+        #expect(pool.counters.clientsHeld == 0)
+        pool.fence()
+        waitThreeTimes()
+        #expect(pool.counters.clientsHeld == 2)
+        try loop.open(pool, generation: 2)
+        clients[0].dispatcher.wait(for: .link, at: pool, clients[0])
+        pool.fence()
+        #expect(pool.counters.clientsHeld == 3)
+        waitThreeTimes()
+        #expect(pool.counters.clientsHeld == 4)
+    }
+
     @Test("of a lost link, a write is unknown and a read runs once more, alone") func lost() throws {
         let loop = try MemoryLoop()
         let client = loop.client(of: loop.context.pools[0])

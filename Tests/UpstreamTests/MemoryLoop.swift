@@ -73,6 +73,8 @@ final class MemoryClient: FrontConnection, RouterClient, MasterWaiter {
     private(set) var failures: [RequestFailure] = []
     private(set) var wakeCount = 0
 
+    var waitingClient: RequestLedger.Owner? { owner }
+
     init(_ pool: UpstreamPool, _ owner: RequestLedger.Owner) { (self.pool, self.owner) = (pool, owner) }
 
     static func encoded(_ lines: String...) -> [UInt8] { encoded(lines) }

@@ -30,18 +30,13 @@ struct FailoverPanel {
     private var counts: String {
         guard !isUnderWay else { return "" }
         var parts = [
-            waitingClients, "\(CountText.text(record.requestsRunAgain, "command")) retried",
+            "\(CountText.text(record.clientsHeld, "client")) waited", "\(CountText.text(record.requestsRunAgain, "command")) retried",
             "\(CountText.text(record.requestsRefused)) refused", "\(CountText.text(record.outcomesUnknown)) with unknown outcome",
             "\(CountText.text(record.linksCut, "connection")) to Redis closed",
         ]
         if record.lostBytes > 0 { parts.append(Markup.alarm("\(DurationText.bytes(record.lostBytes)) of acknowledged writes lost")) }
         if let lead = record.lead { parts.append(HTMLText.escaped(lead.summary)) }
         return "<p class=\"counts\">\(parts.joined(separator: " · "))</p>"
-    }
-
-    private var waitingClients: String {
-        guard record.requestsRefused > 0, record.clientsHeld > 0 else { return "\(CountText.text(record.clientsHeld, "client")) waited" }
-        return "at least \(CountText.text(max(1, record.clientsHeldBeforeFailures), "client")) waited"
     }
 
     private var events: String {

@@ -33,7 +33,7 @@ extension MetricsPage {
             $0.scansRestarted
         }
         one("mastergate_held_clients", .gauge, "Clients waiting for a master now.") { $0.clientsWaiting }
-        one("mastergate_held_clients_total", .counter, "How often a client has begun to wait for a master.") { $0.clientsHeld }
+        one("mastergate_held_clients_total", .counter, "Clients that have waited for a master, each counted once in an outage.") { $0.clientsHeld }
         one("mastergate_readonly_replies_total", .counter, "READONLY replies from servers that are not masters.") { $0.readOnlyReplies }
         each(
             "mastergate_upstream_connections", .gauge, "Links to Redis, by state: shared by clients, owned by one client, idle, or being set up."

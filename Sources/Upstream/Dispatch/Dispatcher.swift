@@ -298,7 +298,7 @@ public struct Dispatcher {
     public mutating func wait(for awaited: Wait, at pool: UpstreamPool, _ waiter: any MasterWaiter) {
         if awaited == .link, wait != .link {
             waitingSince = ShortStamp(pool.loop.nowMilliseconds)
-            if pool.awaited.lacksMaster { pool.awaited.counters.clientsHeld += 1 }
+            pool.awaited.countAsHeld(waiter.waitingClient)
         }
         if wait != .link { wait = awaited }
         pool.waiters.add(waiter)

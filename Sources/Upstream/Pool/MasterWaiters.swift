@@ -1,10 +1,13 @@
 import Bytes
 import EventLoop
+import Forwarding
 
 /// A client or task that waits for a master, on one loop.
 public protocol MasterWaiter: AnyObject {
     /// Whether it restores subscriptions, or stands for others that may; see ``AwaitedSubscribers``.
     var goesFirst: Bool { get }
+    /// The client whose requests wait; nil for the proxy's own tasks, such as the cache's listener.
+    var waitingClient: RequestLedger.Owner? { get }
     /// A master may be reachable (again): try.
     func masterMayBeReachable()
     /// The master that it has waited for is replaced. The next one may follow at once.
@@ -15,6 +18,7 @@ public protocol MasterWaiter: AnyObject {
 
 extension MasterWaiter {
     public var goesFirst: Bool { false }
+    public var waitingClient: RequestLedger.Owner? { nil }
     public func masterWasLost() {}
 }
 
@@ -38,14 +42,13 @@ public final class MasterWaiters {
         guard count > 0 else { return 0 }
         return (subscribers.all + others.all).count { !($0 is PersistentLink || $0 is ServerGroup || $0 is CommandInquiry) }
     }
+    var clients: [RequestLedger.Owner] { (subscribers.all + others.all).compactMap(\.waitingClient) }
 
     public func add(_ waiter: any MasterWaiter) {
         let goesFirst = waiter.goesFirst
         (goesFirst ? others : subscribers).remove(waiter)
         (goesFirst ? subscribers : others).add(waiter)
     }
-
-    func contains(_ waiter: any MasterWaiter) -> Bool { others.contains(waiter) || subscribers.contains(waiter) }
 
     public func remove(_ waiter: any MasterWaiter) {
         others.remove(waiter)

@@ -91,13 +91,14 @@ public final class UpstreamPool {
             }
             guard topology.masterState != oldValue.masterState else { return }
             let isGone = [.unreachable, .refusing, .loading].contains(topology.masterState)
-            if isGone { countHeldClients() }
             outage.watchReported(isGone: isGone, now: loop.nowMilliseconds)
+            reviewHeldClients()
         }
     }
     /// When the last pause has ended, in monotonic milliseconds.
     private var lastPausedAt: Int = .min
     var outage: Outage
+    private var heldClients = HeldClients()
     public private(set) lazy var links = PoolLinks(self)
     public private(set) lazy var sharedLinks = SharedLinks(self)
     public private(set) lazy var dedicatedLinks = DedicatedLinks(self)
@@ -303,13 +304,13 @@ public final class UpstreamPool {
     ///
     /// - Parameter isEnd: whether the process is ending, so that no blocking command continues elsewhere.
     public func fence(isEnd: Bool = false) {
-        countHeldClients()
         caches.mastersChanged()
         let isForReload: Bool = (clusterPool ?? self).isBeingReplaced
         // A master that is left on purpose can still be reached. It has been held first, unless it is the node of a cluster.
         let isLeftOnPurpose: Bool = gate.hold != nil || isForReload && hasRoute
         gate.closed()
         outage.routeClosed(now: loop.nowMilliseconds)
+        reviewHeldClients()
         confirmation.fenced()
         sampler?.report()
         noteHeldWrites()
@@ -355,6 +356,7 @@ public final class UpstreamPool {
         (serversID, lastAddress) = (route.serversID, "\(route.address)")
         noteHeldWrites()
         lastRoute = route
+        reviewHeldClients()
         confirmation.routeOpened()
         links.routeOpened()
         // First, before waiting clients take all the room that the server has.
@@ -367,15 +369,29 @@ public final class UpstreamPool {
     /// Whether a client without a link waits for a master, and not just for a connection.
     var lacksMaster: Bool { !hasRoute || outage.isReportedGone }
 
-    /// Counts the clients that are already waiting. Those that begin to wait while there is no master count themselves.
-    private func countHeldClients() { if !lacksMaster { counters.clientsHeld += waiters.clientCount } }
+    /// Counts a client that begins to wait, if it waits for a master. After the hold it is refused, and does not wait.
+    func countAsHeld(_ client: RequestLedger.Owner?) {
+        guard let client, lacksMaster, !isGivenUp, heldClients.insert(client) else { return }
+        counters.clientsHeld += 1
+    }
+
+    /// Counts the clients that were already waiting when the master went, and forgets all once it is back.
+    private func reviewHeldClients() {
+        if lacksMaster {
+            for client in waiters.clients {
+                countAsHeld(client)
+            }
+        } else {
+            heldClients = HeldClients()
+        }
+    }
 
     /// Sends nothing more, and keeps the links, until the route is opened again or fenced.
     public func suspend(_ reason: Hold) {
-        countHeldClients()
         caches.mastersChanged()
         outage.routeClosed(now: loop.nowMilliseconds)
         guard gate.held(reason, now: loop.nowMilliseconds) else { return }
+        reviewHeldClients()
         for link in Array(links.all.values) {
             link.owner?.holdBegan()
             // The role reported to an unsettled link may be from before the stall.

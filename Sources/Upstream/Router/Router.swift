@@ -555,6 +555,8 @@ public final class Router: MasterWaiter {
         return run.requests.count
     }
 
+    public var waitingClient: RequestLedger.Owner? { client }
+
     public func masterMayBeReachable() {
         stopWaiting()
         proceed()

@@ -324,7 +324,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         }
         let isOwn = takesOwnLink(to: server)
         guard let link = newLink(to: server, isOwn: isOwn) else {
-            if server.lacksMaster, router.client != nil, !server.waiters.contains(router) { server.counters.clientsHeld += 1 }
+            server.countAsHeld(router.client)
             server.waiters.add(router)
             return false
         }
