@@ -43,6 +43,8 @@ NARROWING_VARIABLES = """
     MAKEFLAGS MAKELEVEL LTO MASTERGATE_TESTS MASTERGATE_THREADS THREADS PYTEST_ADDOPTS REDIS_SERVER REDIS_SUITE STORM_SEED PROMISE_DEFAULTS
     FEWER_SEEDS JUDGE_SEEDS JUDGE_FIRST JUDGE_SEQUENCE POLICIES RELOAD_SEEDS REQUEST_DRAWS WORLD""".split()  # noqa: SIM905
 CLEANING_UP_SECONDS = 10
+# A stage installs what it wants below this folder itself, if it reaches the registry.
+FETCHED = ".build/"
 
 
 @dataclass
@@ -110,18 +112,17 @@ class Table:
 
     def lack(self, tools: list[str]) -> str:
         """Returns the sentence about those that are missing; empty if none is."""
-        missing = [tool for tool in tools if not is_there(tool)]
-        packages = [self.named.get(tool) or self.installed.get(tool, tool) for tool in missing if tool not in ("root", "micromamba", "npm-registry")]
+        missing = [tool for tool in tools if not is_there(tool, self.root)]
+        from_debian = [tool for tool in missing if tool not in ("root", "micromamba") and not tool.startswith(FETCHED)]
+        packages = [self.named.get(tool) or self.installed.get(tool, tool) for tool in from_debian]
         hint = f" (apt-get install {' '.join(packages)})" if packages else ""
         return f"it needs {', '.join(missing)}{hint}" if missing else ""
 
 
-def is_there(tool: str) -> bool:
+def is_there(tool: str, root: Path) -> bool:
     if tool == "root":
         return os.geteuid() == 0
-    if tool == "npm-registry":
-        return is_there("npm") and subprocess.run(["npm", "ping", "--fetch-retries=0"], capture_output=True).returncode == 0
-    return os.path.exists(tool) if tool.startswith("/") else shutil.which(tool) is not None
+    return (root / tool).exists() if "/" in tool else shutil.which(tool) is not None
 
 
 def version_of(root: Path) -> str:
@@ -184,7 +185,7 @@ class Runner:
                 raise
 
     def attempt(self, stage: Stage) -> Attempt:
-        if packages := [self.table.installed[tool] for tool in stage.needs if tool in self.table.installed and not is_there(tool)]:
+        if packages := [self.table.installed[tool] for tool in stage.needs if tool in self.table.installed and not is_there(tool, self.root)]:
             self.succeeds("make packages", PACKAGES=" ".join(packages))
         if lack := self.table.lack(stage.needs):
             return Attempt(NOT_RUN, remark=lack)
