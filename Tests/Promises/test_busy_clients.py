@@ -10,7 +10,8 @@ from processes import eventually, wait_until
 from servers import LISTENER
 from stages import CALM, CRASH, STEADY_CRASH, Moment
 from steady import WAYS, SteadyClient
-from test_departures import dropped, send_and_half_close
+from test_departures import dropped, is_dropped, send_and_half_close
+from topologies import OneServer
 
 # More than failover.client_memory and redis.link_buffer.
 BACKLOG_BYTES = 1_300_000
@@ -146,9 +147,31 @@ def test_nothing_runs_late_for_a_client_that_has_given_up_in_a_stall(cell, reaso
 @promise(CALM, [RESP2], reason=["length", "script"])
 def test_load_whose_end_comes_in_a_stall_runs_whole(cell, reason):
     commands = pipeline_that_must_wait(cell, reason)
-    client = end_in_a_stall(cell, commands, lambda client: client.socket.shutdown(socket.SHUT_WR))
+    client = end_in_a_stall(cell, commands[:-1], lambda client: send_and_half_close(client, commands[-1]))
     expect_equal([client.receive() for _ in commands][-1], 1 + pushes(commands), "the last reply")
     expect_equal((client.receive(), dropped(cell.last_gate)), (CLOSED, {}), "the end, and the dropped commands")
+
+
+@promise(CALM, [RESP2], reason=["length", "script"])
+def test_nothing_runs_late_for_a_client_that_has_given_up_behind_a_tcp_proxy(cell, reason):
+    """Such a proxy closes only its sending side, and acknowledges the replies."""
+    commands = pipeline_that_must_wait(cell, reason)
+    client = end_in_a_stall(cell, commands, lambda client: client.socket.shutdown(socket.SHUT_WR))
+    replies = [client.receive() for _ in commands]
+    expect(is_dropped(replies[-1]), f"the last reply: {replies[-1]}")
+    expect_equal(pushed(cell), sum(not is_dropped(reply) for reply in replies), "the writes that have run, beside those without an error")
+
+
+@promise(CALM, [RESP2], where=lambda layout: layout is OneServer)
+def test_nothing_runs_late_for_a_client_without_a_link_that_quits_in_a_stall(cell):
+    def quit_and_close(client):
+        client.send_all([["QUIT"]])
+        client.close()
+
+    end_in_a_stall(cell, [["SELECT", 5], ["RPUSH", cell.key(), "late"]], quit_and_close)
+    later = cell.connect(cell.last_gate)
+    later.must("SELECT", 5)
+    expect_equal(later.call("RPUSH", cell.key(), "later"), 1, "the length of the list")
 
 
 @promise(CALM, [HTTP], reason=["length", "script"])

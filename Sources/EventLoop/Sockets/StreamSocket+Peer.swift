@@ -13,10 +13,8 @@ extension StreamSocket {
     /// How long ago the kernel has got the peer's last packet; 0 if that is unknown.
     public var millisecondsSinceLastPacket: Int { tcpInformation.map { Int($0.tcpi_last_ack_recv) } ?? 0 }
 
-    /// Returns whether the peer's last packet, which has ended its input, came that soon after its last bytes; false if that is unknown.
-    public func hasEndedAfterInput(withinMilliseconds limit: Int) -> Bool {
-        tcpInformation.map { Int($0.tcpi_last_data_recv) - Int($0.tcpi_last_ack_recv) <= limit } ?? false
-    }
+    /// How long after the peer's last bytes its last packet has come, such as the end of its input; 0 if that is unknown.
+    public var millisecondsFromInputToLastPacket: Int { tcpInformation.map { Int($0.tcpi_last_data_recv) - Int($0.tcpi_last_ack_recv) } ?? 0 }
 
     /// Nil for a Unix socket, and for a carrier.
     var tcpInformation: tcp_info? {

@@ -52,7 +52,7 @@ public enum ClientWait: CaseIterable, Sendable {
     ///
     ///     unseen ──the end comes before the client has waited──▶ awaitsReplies ──a write is dropped──┐
     ///        └──it comes in a stall──▶ doubted ──the client still reads──▲                           ▼
-    ///                                     └──it has gone, or nothing shows that it reads──────────▶ gaveUp
+    ///                                     └──it had fallen silent, or nothing shows that it reads─▶ gaveUp
     public enum Ending: UInt8, Sendable {
         case unseen
         /// The client still reads, as in `printf … | nc`. All its requests run.

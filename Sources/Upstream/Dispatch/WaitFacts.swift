@@ -92,6 +92,8 @@ extension ClientWait.Ending {
         if ending == .unseen {
             ending = ClientWait.ending(of: peer, graceMilliseconds: pool.graceMilliseconds, endAge: socket.millisecondsSinceLastPacket, wait())
             if ending == .doubted {
+                // A load ends with its last request, and a timeout comes later. A TCP proxy would acknowledge replies for either client.
+                guard socket.millisecondsFromInputToLastPacket <= pool.graceMilliseconds else { return .gaveUp }
                 socket.watchDelivery()
             }
         }
@@ -99,9 +101,8 @@ extension ClientWait.Ending {
         guard mayStillRead else { return .gaveUp }
         switch socket.delivery {
         case .pending: return .doubted
-        case .nothingSent where isReplyDue(): return .doubted
-        // Nothing can ask, as while a new client waits for its link. A load ends with its last request, and a timeout comes later.
-        case .nothingSent: return self == .unseen && socket.hasEndedAfterInput(withinMilliseconds: pool.graceMilliseconds) ? .awaitsReplies : .gaveUp
+        // Without a reply nothing can ask, as while a new client waits for its link.
+        case .nothingSent: return isReplyDue() ? .doubted : .gaveUp
         case .acknowledged: return .awaitsReplies
         case .refused: return .gaveUp
         }
