@@ -113,7 +113,7 @@ struct SentinelRules {
         ]
         let user = pool.settings.sentinel.credentials?.user ?? "default"
         list.add(
-            .rightsMissing, missesEvents || pool.settings.redis.replacesEmptyMaster ? .warning : .notice, at: sentinel.address,
+            .rightsMissing, missesEvents || pool.settings.redis.insistsOnReplacement ? .warning : .notice, at: sentinel.address,
             "the user \(user) at the sentinel \(sentinel.address) lacks rights for \(purposes.reversed().compactMap(\.self).joined(separator: " and "))",
             fix: [.runThere("ACL SETUSER \(user) \(rules.joined(separator: " "))"), .keepUser])
     }

@@ -14,6 +14,15 @@ import Testing
         ContactFault(kind, ContactSettings(peer, showsPassword: true, speaksTLS: false).unproven(true))
     }
 
+    @Test(
+        "a leader alone can do without the rights that replace an empty master",
+        arguments: [("{leader: mastergate}", true), ("{leader: mastergate, empty_master: replace}", false)])
+    func rightsOfLeader(failover: String, isOptional: Bool) throws {
+        let settings = try Scene(.cluster, settings: "failover: \(failover)").settings
+        let pauses = RequiredRights(settings.pools[0], in: settings).watch.filter { $0.command == "client|pause" }
+        #expect(pauses.map(\.isOptional) == [isOptional])
+    }
+
     @Test("sentinels that refuse are not dead") func refusingSentinels() throws {
         var scene = try Scene(.sentinels)
         scene.pool.outage = "no master found yet"

@@ -207,6 +207,23 @@ def test_master_that_takes_no_new_connection_is_not_taken_for_restarted(cell):
 
 
 @promise(RESCUE, [RESP2], where=once)
+def test_leader_goes_on_serving_a_full_master_that_it_cannot_watch(cell):
+    with Group(cell) as group:
+        source = {"upstream": [], "sentinel.addresses": [sentinel.address for sentinel in group.sentinels]}
+        gate = cell.own_gate(source | {"failover.leader": "mastergate", "failover.hold": "2s", "redis.client_name": "link"})
+        client, direct = cell.connect(gate), group.master.direct
+        client.must("SET", "key", 1)
+        # The next survey tells how far the master has come.
+        time.sleep(2)
+        direct.must("CONFIG", "SET", "maxclients", 1)
+        for line in direct.must("CLIENT", "LIST", "TYPE", "normal").splitlines():
+            if "name= " in line:
+                direct.must("CLIENT", "KILL", "ID", line.split()[0].removeprefix("id="))
+        wait_until(lambda: int(group.master.info("stats")["rejected_connections"]) > 2, "the watch is refused")
+        expect_equal(client.call("INCR", "key"), 2, "INCR")
+
+
+@promise(RESCUE, [RESP2], where=once)
 def test_race_with_the_replicas_is_named_beforehand(cell):
     with Group(cell) as group:
         hasty = group.gate()

@@ -54,6 +54,9 @@ extension Settings.Redis {
     /// Whether a master is replaced that lacks writes which another server has. A leader leaves some crashes to the sentinels, and a
     /// supervisor can restart the master before they act.
     package var replacesEmptyMaster: Bool { writes.choosesReplacement ?? (writes.areConfirmed || leadsFailovers) }
+
+    /// Whether that is a promise, which is worth an outage or a warning. For a leader alone it is only a precaution.
+    package var insistsOnReplacement: Bool { writes.choosesReplacement ?? writes.areConfirmed }
 }
 
 extension SettingKey {

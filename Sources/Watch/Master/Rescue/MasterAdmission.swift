@@ -89,6 +89,9 @@ final class MasterAdmission {
             switch event {
             case .answered(let report, _):
                 if let processID, report.identity?.processID == processID, applicant == nil { admit() }
+            // A full master cannot show its process, and may stay full for good.
+            case .lost(let failure) where failure.kind == .tooManyClients && !context.settings.redis.insistsOnReplacement:
+                if applicant == nil { admit() }
             case .interrupted, .lost: admittedTerm = nil
             case .overdue: break
             }
