@@ -75,6 +75,21 @@ import Testing
         }
     }
 
+    @Test("routes stay ready for a load balancer while replicas answer their reads") func readinessOfRoutesWithReplicas() throws {
+        try World.run { world throws in
+            let pools = "{a: {servers: [redis0, redis1], read_policy: prefer_replica}, b: {servers: redis0}}"
+            world.flags = ["config": "pools: \(pools)\nroutes: [{prefix: 'b:', pool: b}, {pool: a}]\nfailover: {hold: 1s}"]
+            let proxy = try world.startProxy()
+            world.timeline.run(for: 3000)
+            world.servers[0].crash()
+            world.timeline.run(for: 3000)
+            #expect(isReadyOrHolding(proxy, in: world) == true)
+            world.servers[1].crash()
+            world.timeline.run(for: 3000)
+            #expect(isReadyOrHolding(proxy, in: world) == false)
+        }
+    }
+
     @Test("no thread refuses a command after another has reached the master again") func threadsAgree() throws {
         try withProxy(flags: ["upstream": "redis0"]) { world, proxy in
             let clients = (0..<VirtualProxy.workerCount).map { _ in PlainClient(of: proxy, in: world) }

@@ -7,10 +7,10 @@ import Watch
 enum Readiness {
     /// Returns why the process is not ready; nil if as many pools are usable as the setting `readiness` demands.
     ///
-    /// - Parameter holding: for a load balancer, the indexes of pools that count as usable. Routes then count for nothing, as they have no master.
+    /// - Parameter holding: for a load balancer, the indexes of pools that count as usable. Routes have no master, so only those named count.
     static func problem(_ control: ControlPlane, holding: Set<Int>? = nil) -> String? {
         if let problem = problemOfProcess(control) { return problem }
-        let pools: [WatchedPool] = control.pools.current.filter { holding == nil || $0.settings.routes.isEmpty }
+        let pools: [WatchedPool] = control.pools.current.filter { $0.settings.routes.isEmpty || holding?.contains($0.context.pool) ?? true }
         let problems: [String] = problems(control, holding: holding ?? [])
         let isReady = control.settings.needsAllPools ? problems.isEmpty : problems.count < pools.count
         return isReady ? nil : problems.joined(separator: "; ")
@@ -34,15 +34,17 @@ enum Readiness {
         return judged.compactMap { pool in problem(of: pool, control).map { "\(pool.name): \($0)" } }
     }
 
-    /// Passes to `done` the indexes of the pools that have lost their master, and whose commands still wait for the next one.
+    /// Passes to `done` the indexes of the pools that have lost their master, and whose commands still wait for the next one. Routes are
+    /// among them while they serve or hold, also if only replicas answer.
     ///
     /// The worker loops count the time of a hold, so the first of them is asked, which is never dormant.
     static func findHoldingPools(_ control: ControlPlane, _ done: @escaping (Set<Int>) -> Void) {
         let lacking: [Int] = control.pools.current.filter { control.health.inspector.lackOfMaster(in: $0) != nil }.map(\.context.pool)
         guard !lacking.isEmpty, let first = control.workerMailboxes.first else { return done([]) }
+        let routes: [Int] = control.pools.current.filter { !$0.settings.routes.isEmpty }.map(\.context.pool)
         let question: @Sendable (Worker) -> [Int] = { worker in
             let pools = worker.context.pools
-            return lacking.filter { pools.indices.contains($0) && pools[$0].servesOrHolds }
+            return (lacking + routes).filter { pools.indices.contains($0) && pools[$0].servesOrHolds }
         }
         control.ask([first], question) { done(Set($0.joined())) }
     }
