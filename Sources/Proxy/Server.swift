@@ -294,6 +294,10 @@ private final class ServerLife {
         }
         log.notice("taking over", metadata: ["from": "\(predecessor?.processID ?? 0)"])
         control.tenure = .inCharge
+        // The predecessor has served until now, so the wait for a pool that is not usable yet must not count towards the hold.
+        for worker in control.workerMailboxes {
+            worker.post { $0.expectMastersAnew() }
+        }
         if let predecessor = predecessor.take() { control.former.replace(predecessor) }
     }
 

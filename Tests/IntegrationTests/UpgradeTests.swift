@@ -156,6 +156,32 @@ extension RealServers {
             #expect(try proxy.resp().command("PING") == .simpleString("PONG"))
         }
 
+        @Test("the hold of a slow pool counts from the new process's taking over") func holdCountsFromTakingOver() throws {
+            let (quick, slow) = (try RedisServer(), try RedisServer())
+            let pidFile = "\(quick.folder.path)/mastergate.pid"
+            try quick.folder.write(
+                """
+                pools: {quick: {servers: ["127.0.0.1:\(quick.port)"]}, slow: {servers: ["127.0.0.1:\(slow.port)"]}}
+                routes: [{prefix: "slow:", pool: slow}, {pool: quick}]
+                failover: {hold: 4s}
+                """, to: "m.yaml")
+            let arguments = ["--config", "\(quick.folder.path)/m.yaml", "--pidfile", pidFile]
+            let proxy = try MastergateProcess(executable: Program.path, arguments, in: quick.folder)
+            try proxy.awaitReady()
+            let lineage = Lineage(pidFile)
+            try lineage.awaitNext()
+            // The new process waits 2 s for that pool, and then takes over without it.
+            slow.process.signal(SIGSTOP)
+            defer { slow.process.signal(SIGCONT) }
+            #expect(try HTTPClient(port: proxy.adminPort, timeoutMilliseconds: 40_000).request("PUT", "/upgrade").status == 200)
+            try lineage.awaitNext()
+            let client = try proxy.resp()
+            try client.send("SET", "slow:key", "1")
+            usleep(2_600_000)
+            slow.process.signal(SIGCONT)
+            #expect(try client.reply() == .ok)
+        }
+
         @Test("if the new process fails to start, nothing changes") func ifTheNewProcessFailsToStartNothingChanges() throws {
             let redis = try RedisServer()
             let settings = "\(redis.folder.path)/mastergate.yaml"

@@ -345,6 +345,13 @@ final class Worker {
         pools.filter(context.pools.indices.contains).reduce(0) { $0 + context.pools[$1].owedReplyCount }
     }
 
+    /// Lets commands wait for the whole hold again at each pool.
+    func expectMastersAnew() {
+        for pool in context.pools {
+            pool.expectMasterAnew()
+        }
+    }
+
     /// Notes the address from which the watch now connects to Redis.
     func watchSpeaks(from address: [UInt8]) { context.ownTraffic.hide(from: address) }
 
