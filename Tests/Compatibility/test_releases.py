@@ -65,4 +65,4 @@ def test_an_accepted_change_has_its_upgrade_step(entry):
 
 
 def test_no_record_is_missing():
-    assert {"25c6b35", "eeca4ec", "v0.3.0", "52833d72", "v0.4.0", "v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0"} <= set(records.RELEASES)
+    assert {"25c6b35", "eeca4ec", "v0.3.0", "52833d72", "v0.4.0", "v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0", "v0.9.0"} <= set(records.RELEASES)
