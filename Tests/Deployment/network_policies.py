@@ -2,10 +2,11 @@
 
 What comes from the nodes themselves is let through, as everywhere.
 """
-import contextlib, json, subprocess, threading, time
+import contextlib, json, subprocess, threading, time, urllib.request
 
-from kubernetes_nodes import run
-
+# A kubectl for each look would take more than half a core.
+API_PORT = 8001
+LISTS = {'Pod': 'api/v1/pods', 'Namespace': 'api/v1/namespaces', 'NetworkPolicy': 'apis/networking.k8s.io/v1/networkpolicies'}
 PROTOCOLS = {'TCP': 'tcp', 'UDP': 'udp', 'SCTP': 'sctp'}
 
 
@@ -27,18 +28,22 @@ class NetworkPolicies(threading.Thread):
     def __init__(self, cluster):
         super().__init__(daemon=True)
         self.cluster, self.inForce = cluster, {}
+        cluster.control('kubectl', 'proxy', '--port', str(API_PORT))
+        self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
     def run(self):
         while True:
             time.sleep(0.3)
             # A node may be lost in between, and the API server busy.
-            with contextlib.suppress(AssertionError, subprocess.CalledProcessError):
+            with contextlib.suppress(OSError, subprocess.CalledProcessError):
                 self.enforce()
 
+    def items(self, path):
+        with self.opener.open('http://127.0.0.1:%d/%s' % (API_PORT, path), timeout=30) as answer:
+            return json.load(answer)['items']
+
     def enforce(self):
-        kinds = {'Pod': [], 'Namespace': [], 'NetworkPolicy': []}
-        for item in json.loads(run('kubectl', 'get', 'pods,namespaces,networkpolicies', '-A', '-o', 'json'))['items']:
-            kinds[item['kind']].append(item)
+        kinds = {kind: self.items(path) for kind, path in LISTS.items()}
         self.namespaces = {item['metadata']['name']: item['metadata'].get('labels', {}) for item in kinds['Namespace']}
         self.pods = [pod for pod in kinds['Pod'] if pod['status'].get('podIP') and pod['status'].get('phase') == 'Running']
         table = self.table(kinds['NetworkPolicy'])
