@@ -14,6 +14,8 @@ PROGRAMS = os.path.join(ROOT, '.build', 'kubernetes')
 PACKAGES = ['kubernetes-server', 'kubernetes-node', 'kubernetes-client', 'kubernetes-helm', 'etcd', 'coredns', 'cni-plugins']
 CONTROL = '10.88.0.1'
 SERVICES, CGROUPS = '10.96.0.0/16', '/sys/fs/cgroup'
+# Clusters that run side by side share the machine's control groups.
+GROUP_PREFIX = 'mastergate-%s-' % os.environ.get('PYTEST_XDIST_WORKER', 'alone')
 
 
 def run(*words, **options):
@@ -34,7 +36,7 @@ def install_programs():
 
 def remove_groups():
     for folder, _, _ in os.walk(CGROUPS, topdown=False):
-        if '/mastergate-node' in folder:
+        if '/' + GROUP_PREFIX in folder:
             os.rmdir(folder)
 
 
@@ -45,7 +47,7 @@ class Node:
         self.cluster, self.name = cluster, 'node%d' % number
         self.network, self.address, self.pods = 'kubernetes-' + self.name, '10.88.0.%d' % (10 + number), '10.244.%d.0/24' % number
         self.folder = os.path.join(cluster.folder, self.name)
-        self.runtime, self.cgroup = self.folder + '/containerd.sock', 'mastergate-' + self.name
+        self.runtime, self.cgroup = self.folder + '/containerd.sock', GROUP_PREFIX + self.name
         self.processes = []
         os.makedirs(self.folder + '/cni')
         self.write('cni/pods.conflist', json.dumps({'cniVersion': '0.4.0', 'name': 'pods', 'plugins': [

@@ -1,12 +1,12 @@
 """All of k8s/ on a real Kubernetes of three nodes, while clients write: what is acknowledged stays, whatever ends.
 Neither `mastergate doctor` nor `mastergate status` may warn of anything in the manifests that bring their own Redis.
 
-    make kubernetes                 # most of an hour; root is needed
+    make kubernetes                 # about 40 minutes; root is needed
     make kubernetes KUBERNETES=chart # only the scenarios that are named
 
-Each scenario gets a cluster of its own. Kubernetes itself, Traefik and the manifests' version of Redis are conda-forge's.
+Each scenario gets a cluster of its own, and two run at a time. Kubernetes itself, Traefik and the manifests' version of Redis are conda-forge's.
 """
-import collections, concurrent.futures, glob, json, os, pathlib, re, shutil, tempfile, threading, time
+import collections, concurrent.futures, fcntl, glob, json, os, pathlib, re, shutil, tempfile, threading, time
 
 import pytest, test_containers as containers, exhaustion, findings, image_contents, kubernetes_ingress, kubernetes_upgrade
 from blocking_redis import Redis
@@ -524,9 +524,13 @@ def ingress(cluster):
 
 @pytest.fixture(scope='module')
 def images(request, program):
-    install_programs()
+    os.makedirs(containers.PLACE, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix='mastergate-images-') as folder:
-        make_images(folder, [item.callspec.id for item in request.session.items if item.module is request.module], str(program))
+        # The workers share the programs, and podman's storage.
+        with open(os.path.join(containers.PLACE, 'lock'), 'w') as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            install_programs()
+            make_images(folder, [item.callspec.id for item in request.session.items if item.module is request.module], str(program))
         yield glob.glob(folder + '/*.tar')
 
 
@@ -534,12 +538,14 @@ def play(scenario, images, folder):
     run('mount', '-t', 'tmpfs', 'tmpfs', '/run')
     cluster = Kubernetes(os.path.join(folder, 'cluster'))
     cluster.start(images)
-    NetworkPolicies(cluster).start()
+    policies = NetworkPolicies(cluster)
+    policies.start()
     logs = PodLogs(cluster.nodes, cluster.path('pod-logs'))
     logs.start()
     tell('three nodes are ready')
     try:
         scenario(cluster)
+        assert policies.is_alive() and policies.inForce, 'the network policies were not enforced'
     except AssertionError:
         print(run('kubectl', 'get', 'pods', '-A', '-o', 'wide'))
         for name in run('kubectl', 'get', 'namespaces', '-o', 'jsonpath={.items[*].metadata.name}').split():
@@ -547,7 +553,8 @@ def play(scenario, images, folder):
         raise
 
 
-@pytest.mark.parametrize('scenario', [demonstration, redis_cluster, chart, slow_failover, rules, components, production_upgrade, ingress])
+# In this order, two workers end at about the same time.
+@pytest.mark.parametrize('scenario', [demonstration, rules, production_upgrade, chart, components, redis_cluster, slow_failover, ingress])
 def test_scenario(scenario, images, request):
     request.addfinalizer(remove_groups)
     # The path of a socket must be short.
