@@ -90,6 +90,30 @@ import Testing
         }
     }
 
+    @Test("a client that waits through failovers of a shard counts as held once in each") func heldInCluster() throws {
+        try World.run { world throws in
+            for _ in 0..<2 { world.addServer(following: nil) }
+            let cluster = ModelCluster(world.servers, world.timeline)
+            cluster.nodeTimeoutMilliseconds = 2000
+            world.flags = ["cluster": "redis3:6379"]
+            let proxy = try world.startProxy()
+            let writer = SteadyWriter("the client", world.timeline, hasConfirmedWrites: false) { [unowned world] in world.connect(to: proxy) }
+            world.timeline.run(for: 2000)
+            var counts: [Int] = []
+            for _ in 0..<2 {
+                let master = cluster.owner
+                master?.crash()
+                world.timeline.run(for: 6000)
+                master?.restart(from: master?.data)
+                world.timeline.run(for: 10_000)
+                proxy.operate { $0.collectCounters { counts.append($0.pools.reduce(0) { $0 + $1.clientsHeld }) } }
+                world.timeline.run(for: 10)
+            }
+            #expect(counts == [1, 2])
+            #expect(world.timeline.now - writer.acknowledgedAt < 100)
+        }
+    }
+
     @Test("no thread refuses a command after another has reached the master again") func threadsAgree() throws {
         try withProxy(flags: ["upstream": "redis0"]) { world, proxy in
             let clients = (0..<VirtualProxy.workerCount).map { _ in PlainClient(of: proxy, in: world) }

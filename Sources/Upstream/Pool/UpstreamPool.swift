@@ -91,13 +91,15 @@ public final class UpstreamPool {
             }
             guard topology.masterState != oldValue.masterState else { return }
             let isGone = [.unreachable, .refusing, .loading].contains(topology.masterState)
+            let hadMaster: Bool = !lacksMaster
             outage.watchReported(isGone: isGone, now: loop.nowMilliseconds)
-            reviewHeldClients()
+            reviewHeldClients(hadMaster: hadMaster)
         }
     }
     /// When the last pause has ended, in monotonic milliseconds.
     private var lastPausedAt: Int = .min
     var outage: Outage
+    /// A cluster keeps those of its nodes, because a client waits for the former master of a shard, and then for the next.
     private var heldClients = HeldClients()
     public private(set) lazy var links = PoolLinks(self)
     public private(set) lazy var sharedLinks = SharedLinks(self)
@@ -308,9 +310,10 @@ public final class UpstreamPool {
         let isForReload: Bool = (clusterPool ?? self).isBeingReplaced
         // A master that is left on purpose can still be reached. It has been held first, unless it is the node of a cluster.
         let isLeftOnPurpose: Bool = gate.hold != nil || isForReload && hasRoute
+        let hadMaster: Bool = !lacksMaster
         gate.closed()
         outage.routeClosed(now: loop.nowMilliseconds)
-        reviewHeldClients()
+        reviewHeldClients(hadMaster: hadMaster)
         confirmation.fenced()
         sampler?.report()
         noteHeldWrites()
@@ -356,7 +359,7 @@ public final class UpstreamPool {
         (serversID, lastAddress) = (route.serversID, "\(route.address)")
         noteHeldWrites()
         lastRoute = route
-        reviewHeldClients()
+        reviewHeldClients(hadMaster: false)
         confirmation.routeOpened()
         links.routeOpened()
         // First, before waiting clients take all the room that the server has.
@@ -371,27 +374,34 @@ public final class UpstreamPool {
 
     /// Counts a client that begins to wait, if it waits for a master. After the hold it is refused, and does not wait.
     func countAsHeld(_ client: RequestLedger.Owner?) {
-        guard let client, lacksMaster, !isGivenUp, heldClients.insert(client) else { return }
+        guard let client, lacksMaster, !isGivenUp, (clusterPool ?? self).heldClients.insert(client) else { return }
         counters.clientsHeld += 1
     }
 
-    /// Counts the clients that were already waiting when the master went, and forgets all once it is back.
-    private func reviewHeldClients() {
-        if lacksMaster {
-            for client in waiters.clients {
-                countAsHeld(client)
-            }
-        } else {
-            heldClients = HeldClients()
+    /// Counts the clients that were already waiting when the master went.
+    ///
+    /// - Parameter hadMaster: whether it had one before the change that has just been made.
+    private func reviewHeldClients(hadMaster: Bool) {
+        guard lacksMaster else { return (clusterPool ?? self).forgetHeldClientsIfServed() }
+        guard hadMaster else { return }
+        for client in waiters.clients {
+            countAsHeld(client)
         }
+    }
+
+    /// The outage of several servers is over when each of their masters is there.
+    func forgetHeldClientsIfServed() {
+        guard !heldClients.isEmpty, !lacksMaster, !(serverGroup?.awaitsMaster ?? false) else { return }
+        heldClients = HeldClients()
     }
 
     /// Sends nothing more, and keeps the links, until the route is opened again or fenced.
     public func suspend(_ reason: Hold) {
         caches.mastersChanged()
         outage.routeClosed(now: loop.nowMilliseconds)
+        let hadMaster: Bool = !lacksMaster
         guard gate.held(reason, now: loop.nowMilliseconds) else { return }
-        reviewHeldClients()
+        reviewHeldClients(hadMaster: hadMaster)
         for link in Array(links.all.values) {
             link.owner?.holdBegan()
             // The role reported to an unsettled link may be from before the stall.

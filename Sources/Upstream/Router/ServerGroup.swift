@@ -135,6 +135,9 @@ public final class ServerGroup: MasterWaiter {
     /// Whether any shard of its cluster has been without a master for longer than the hold.
     var hasGivenUpShard: Bool { pool.hasOutlastedHold(vacancy) || servers.contains(where: \.isGivenUp) }
 
+    /// Whether commands wait for one of its masters.
+    var awaitsMaster: Bool { servers.contains { $0.lacksMaster && !$0.isGivenUp } }
+
     /// Returns the policy for requests to one of its pools, or to any for nil.
     func recovery(ofPool index: Int?) -> RecoveryPolicy {
         guard pool.hasRoute, let index, context.pools.indices.contains(index) else { return pool.recovery }
@@ -275,6 +278,7 @@ public final class ServerGroup: MasterWaiter {
         if hasOtherMasters { masterChangeCount += 1 }
         clusterMap = next
         for group in context.pools.compactMap(\.serverGroup) where group.map.cluster(ofPool: pool.index) != nil { group.renewMap() }
+        pool.forgetHeldClientsIfServed()
         guard hasOtherMasters else { return }
         pool.census.loopSawMasterChange()
         if haveAllLoopsItsMasters { context.releaseCommandsOnAllLoops() }
