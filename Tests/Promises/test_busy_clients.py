@@ -163,15 +163,10 @@ def test_nothing_runs_late_for_a_client_that_has_given_up_behind_a_tcp_proxy(cel
 
 
 @promise(CALM, [RESP2], where=lambda layout: layout is OneServer)
-def test_nothing_runs_late_for_a_client_without_a_link_that_quits_in_a_stall(cell):
-    def quit_and_close(client):
-        client.send_all([["QUIT"]])
-        client.close()
-
-    end_in_a_stall(cell, [["SELECT", 5], ["RPUSH", cell.key(), "late"]], quit_and_close)
-    later = cell.connect(cell.last_gate)
-    later.must("SELECT", 5)
-    expect_equal(later.call("RPUSH", cell.key(), "later"), 1, "the length of the list")
+def test_load_without_a_link_outlasts_a_stall(cell):
+    write = ["RPUSH", cell.key(), "value"]
+    client = end_in_a_stall(cell, [["SELECT", 5], write], lambda client: send_and_half_close(client, write))
+    expect_equal([client.receive() for _ in range(3)], ["OK", 1, 2], "the replies")
 
 
 @promise(CALM, [HTTP], reason=["length", "script"])

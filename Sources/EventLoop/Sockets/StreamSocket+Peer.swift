@@ -16,6 +16,8 @@ extension StreamSocket {
     /// How long after the peer's last bytes its last packet has come, such as the end of its input; 0 if that is unknown.
     public var millisecondsFromInputToLastPacket: Int { tcpInformation.map { Int($0.tcpi_last_data_recv) - Int($0.tcpi_last_ack_recv) } ?? 0 }
 
+    public var isPlainTCP: Bool { extras?.tls == nil && tcpInformation != nil }
+
     /// Nil for a Unix socket, and for a carrier.
     var tcpInformation: tcp_info? {
         var information = tcp_info()

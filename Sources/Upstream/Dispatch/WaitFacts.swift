@@ -101,8 +101,9 @@ extension ClientWait.Ending {
         guard mayStillRead else { return .gaveUp }
         switch socket.delivery {
         case .pending: return .doubted
-        // Without a reply nothing can ask, as while a new client waits for its link.
-        case .nothingSent: return isReplyDue() ? .doubted : .gaveUp
+        case .nothingSent where isReplyDue(): return .doubted
+        // Nothing can ask, as while a new client waits for its link, so the end's time decides alone. TLS sends an alert before any end.
+        case .nothingSent: return self == .unseen && socket.isPlainTCP ? .awaitsReplies : .gaveUp
         case .acknowledged: return .awaitsReplies
         case .refused: return .gaveUp
         }
