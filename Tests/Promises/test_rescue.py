@@ -217,7 +217,7 @@ def test_leader_goes_on_serving_a_full_master_that_it_cannot_watch(cell):
         time.sleep(2)
         direct.must("CONFIG", "SET", "maxclients", 1)
         for line in direct.must("CLIENT", "LIST", "TYPE", "normal").splitlines():
-            if "name= " in line:
+            if " name= " in line:
                 direct.must("CLIENT", "KILL", "ID", line.split()[0].removeprefix("id="))
         wait_until(lambda: int(group.master.info("stats")["rejected_connections"]) > 2, "the watch is refused")
         expect_equal(client.call("INCR", "key"), 2, "INCR")
