@@ -229,8 +229,23 @@ class Surroundings:
             self.start(name, HOSTS['redis-1'])
         for name in sentinels:
             self.await_words(*self.members[name], r'\+s(?:entinel sentinel|lave slave) ', 4)
+            self.await_links(name)
         # The servers have the usual port on addresses of their own.
         self.environment.setdefault('MASTERGATE_LISTEN', '127.0.0.1:6379')
+
+    def await_links(self, sentinel):
+        """A sentinel logs a member when it learns of it, and lists that member as disconnected until its next tick."""
+        with open(os.path.join(self.folder, sentinel, 'sentinel.conf')) as file:
+            settings = dict(re.findall(r'(?m)^(\S+) "?([^"\s]+)', file.read()))
+        options = {'requirepass': '--no-auth-warning -a', 'tls-cert-file': '--tls --cert', 'tls-key-file': '--key', 'tls-ca-cert-file': '--cacert'}
+        login = ' '.join('%s %s' % (option, settings[name]) for name, option in options.items() if name in settings)
+        ask = 'for kind in sentinels replicas; do redis-cli -h %s -p 26379 %s SENTINEL $kind mymaster; done' % (sentinel, login)
+        for _ in range(SECONDS * 20):
+            members = self.run(ask)[1]
+            if re.findall(r'(?m)^(?:flags|master-link-status)\n(.*)', members) == ['sentinel'] * 2 + ['slave', 'ok'] * 2:
+                return
+            time.sleep(.05)
+        raise Failure('%s never reached all members:\n%s' % (sentinel, members))
 
     def shell(self, text):
         """`text` with the variables that the guide's former commands have exported."""
