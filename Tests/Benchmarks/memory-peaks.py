@@ -35,6 +35,8 @@ MEBIBYTE = 1 << 20
 SHARE_MAX = 0.9
 # Loopback's own segments are so large that the kernel would give each socket far larger buffers than a network does.
 SEGMENT_BYTES = 1400
+# Within 3 s of its first clients, Mastergate returns the pages of files that only its start has read.
+STARTUP_SECONDS = 3.5
 QUIET_SECONDS = 3
 BURST_SECONDS_MAX = 60
 
@@ -57,7 +59,9 @@ class Trial:
         self.stack = stack
         self.masters = [shard.master for shard in backend.layout.shards]
         self.socket_bytes = 0
+        self.peak_bytes = 0
         self.small = {self.served(gate.http_port, upload(0, 1)): upload(0, 1), self.served(gate.resp_port, write(0, 1)): write(0, 1)}
+        time.sleep(STARTUP_SECONDS)
 
     def served(self, port: int, request: bytes) -> socket.socket:
         client = self.stack.enter_context(socket.socket())
@@ -89,7 +93,19 @@ class Trial:
                     unsent[client] = rest[:0]
                 if not unsent[client]:
                     del unsent[client]
-            self.sample_sockets()
+            self.sample()
+
+    def sample(self) -> None:
+        self.sample_peak()
+        self.sample_sockets()
+        time.sleep(0.1)
+
+    def sample_peak(self) -> None:
+        """The kernel's peak includes the pages of files. After the start those only grow, so the first sample behind the peak counts."""
+        # A killed process has no figures.
+        with contextlib.suppress(StopIteration):
+            file_bytes = int(self.gate.process.status("RssFile")) * 1024
+            self.peak_bytes = max(self.peak_bytes, self.gate.peak_memory() - file_bytes)
 
     def sample_sockets(self) -> None:
         ends = [f"sport = :{self.gate.http_port}", f"sport = :{self.gate.resp_port}", *(f"dport = :{master.port}" for master in self.masters)]
@@ -97,7 +113,6 @@ class Trial:
         # Received, reserved and queued for sending; see ss(8).
         figures = re.findall(r"skmem:\(r(\d+),.*?,f(\d+),w(\d+),", listing)
         self.socket_bytes = max(self.socket_bytes, sum(int(figure) for three in figures for figure in three))
-        time.sleep(0.1)
 
     def dead_master(self) -> None:
         def kill() -> None:
@@ -121,7 +136,7 @@ class Trial:
         with contextlib.closing(RESPClient(self.gate.resp_port)) as publisher:
             assert publisher.call("PUBLISH", "news", b"x" * 250_000) != 0, "nobody listens"
         for _ in range(QUIET_SECONDS * 5):
-            self.sample_sockets()
+            self.sample()
 
     def have_small_clients_stayed(self) -> bool:
         return all(is_open(client) for client in self.small)
@@ -187,7 +202,8 @@ def measure(options: argparse.Namespace, situation: Callable[[Trial], None], top
         situation(trial)
         if gate.process.child.poll() is not None:
             return Result("killed", holds=False)
-        peak = (gate.peak_memory() - int(gate.process.status("RssFile")) * 1024) / MEBIBYTE
+        trial.sample_peak()
+        peak = trial.peak_bytes / MEBIBYTE
         have_stayed = trial.have_small_clients_stayed()
         text = f"{peak:.0f} + {trial.socket_bytes / MEBIBYTE:.0f}{'' if have_stayed else '; a small client was disconnected'}"
         return Result(text, holds=have_stayed and peak < limit * SHARE_MAX)
