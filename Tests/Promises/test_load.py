@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import re
+import time
 from pathlib import Path
 
 from clients import HTTP, RESP, RESP2, is_error
@@ -86,6 +87,9 @@ def test_clients_spread_while_bytes_back_up_and_return_afterwards(cell):
 def test_steady_large_writes_reuse_their_memory(cell):
     gate = cell.own_gate()
     client = cell.connect(gate)
+    client.must("PING")
+    # The heap begins to keep freed memory with the loop's first sweep, which is due 50 ms after the first client has come.
+    time.sleep(0.1)
     before = page_faults(gate)
     for _ in range(200):
         client.must("SET", cell.key(), "x" * 400 * KILOBYTE)
