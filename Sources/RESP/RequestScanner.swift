@@ -189,6 +189,20 @@ public struct RequestScanner: Sendable {
     /// Redis's limit on arguments for a client that is not yet authenticated (networking.c).
     public static let unauthenticatedArgumentCountMax = 10
 
+    /// Returns whether Redis closes a connection that sends these whole requests before its login.
+    public static func exceedsLimitsBeforeLogin(_ requests: Span<UInt8>) -> Bool {
+        var scanner: RequestScanner = RequestScanner()
+        var start: Int = 0
+        while true {
+            switch scanner.scan(requests.extracting(start..<requests.count), limits: .checkedBefore, isAuthenticated: false) {
+            case .complete(let frame): start += frame.byteCount
+            case .nothing(let byteCount): start += byteCount
+            case .incomplete: return false
+            case .malformed: return true
+            }
+        }
+    }
+
     private mutating func scanBulks(_ bytes: Span<UInt8>, limits: RESPLimits, isAuthenticated: Bool) -> Outcome {
         while argumentsLeft > 0 {
             if phase == .bulkHeader {

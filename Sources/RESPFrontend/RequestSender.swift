@@ -48,6 +48,9 @@ struct RequestSender {
             return route(requests, by: router(), count: count, hasMore: hasMore)
         }
         let (seen, isRerun) = (seen(with: client.session.state), client.session.isRerunning)
+        if client.session.state.identity == SessionState.unauthenticated, endsLink(requests) {
+            return client.session.inFlight > 0 ? .waits : keepOwnLink(count: count)
+        }
         let answer =
             isRerun && pool.serverGroup == nil
             ? client.dispatcher.dedicatedLink(DedicatedUse(isRerun: true), at: pool, for: seen)
@@ -63,6 +66,11 @@ struct RequestSender {
         if !seen.isProven { link.limitNewcomers() }
         if isRerun, link.isDedicated { link.retire() }
         return .done
+    }
+
+    /// Returns whether Redis would answer these requests of a client without a login by closing their link, which other such clients share.
+    @inline(never) private func endsLink(_ requests: UnsafeRawBufferPointer) -> Bool {
+        pool.serverGroup == nil && RequestScanner.exceedsLimitsBeforeLogin(requests.bindMemory(to: UInt8.self).span)
     }
 
     /// Sends the call of a script over a shared link if it is short, otherwise over one of the client's own.
@@ -210,11 +218,15 @@ struct RequestSender {
             // Redis has closed the older links, so the client is treated like one that connects now.
             client.session.state.identity = client.session.state.identity == 0 ? SessionState.unauthenticated : 0
             return .again
-        case .exhausted:
-            guard !client.isRefusing, OwnLinkChoice(client: client).pin() else { return refuseIfOverdue(count) }
-            client.session.pin?.keepForGood()
-            return .again
+        case .exhausted: return keepOwnLink(count: count)
         }
+    }
+
+    /// Takes a link of the client's own for good, although its next `count` commands leave no state behind.
+    private func keepOwnLink(count: Int) -> StepResult {
+        guard !client.isRefusing, OwnLinkChoice(client: client).pin() else { return refuseIfOverdue(count) }
+        client.session.pin?.keepForGood()
+        return .again
     }
 
     /// Makes the client wait for a link, or refuses `count` commands that have waited too long.

@@ -121,6 +121,29 @@ def test_stranger_is_told_to_log_in(cell):
         expect(is_error(reply, "NOAUTH"), f"{command[0]}: {reply}")
 
 
+TOO_LONG = {"value": ["SET", "key", "x" * 20_000], "arguments": ["DEL", *"abcdefghijk"]}
+
+
+@promise(LOCKED, [RESP2], where=lambda layout: not layout.has_shards, without=["replica_reads", "mirror"], excess=list(TOO_LONG))
+def test_stranger_whom_redis_disconnects_harms_no_other(cell, excess):
+    gate = cell.own_gate(WATCHED)
+    culprit, other = cell.open(gate), cell.open(gate)
+    for stranger in (culprit, other):
+        assert is_error(stranger.call("PING"), "NOAUTH")
+    gate.command("PAUSE")
+    culprit.send_all([["INCR", cell.key()], TOO_LONG[excess]])
+    gate.catch_up()
+    other.send("INCR", cell.key())
+    gate.catch_up()
+    gate.command("RESUME")
+    reply = other.receive()
+    expect(is_error(reply, "NOAUTH"), f"the other stranger's write: {reply}")
+    reply = culprit.receive()
+    expect(is_error(reply, "NOAUTH"), f"the write before the long request: {reply}")
+    reply = culprit.receive()
+    expect(is_error(reply, "ERR") and "Protocol error: unauthenticated" in reply.text, f"the long request: {reply}")
+
+
 @promise(LOCKED, RESP)
 def test_wrong_password_is_refused(cell):
     client = cell.open(cell.gate(WATCHED, ready=False))
