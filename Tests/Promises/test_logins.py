@@ -144,6 +144,17 @@ def test_stranger_whom_redis_disconnects_harms_no_other(cell, excess):
     expect(is_error(reply, "ERR") and "Protocol error: unauthenticated" in reply.text, f"the long request: {reply}")
 
 
+@promise(LOCKED, [RESP2], where=lambda layout: not layout.has_shards, without=["replica_reads", "mirror", "cache"])
+def test_refusal_of_a_value_that_is_still_being_sent_arrives(cell):
+    gate = cell.gate(WATCHED, ready=False)
+    # Only in some rounds does a write meet the reset before the refusal is read.
+    for _ in range(40):
+        stranger = cell.open(gate)
+        assert is_error(stranger.call("PING"), "NOAUTH")
+        reply = stranger.call("SET", cell.key(), b"x" * 3_000_000)
+        expect(is_error(reply, "ERR") and "Protocol error: unauthenticated" in reply.text, f"SET: {reply}")
+
+
 @promise(LOCKED, RESP)
 def test_wrong_password_is_refused(cell):
     client = cell.open(cell.gate(WATCHED, ready=False))

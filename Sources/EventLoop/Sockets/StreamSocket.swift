@@ -170,7 +170,7 @@ public final class StreamSocket: SocketEventHandler {
         if sent == bytes.count { return }
         let code = errno
         output.append(UnsafeRawBufferPointer(rebasing: bytes[max(0, sent)...]), &loop.outputReserve)
-        if sent < 0, code != EAGAIN, code != EINTR { return fail(.failed(IOError("send", code))) }
+        if sent < 0, code != EAGAIN, code != EINTR { return writeFailed(IOError("send", code)) }
         noteWatermark()
         watchWritable()
     }
@@ -217,7 +217,7 @@ public final class StreamSocket: SocketEventHandler {
             case .wouldBlock:
                 watchWritable()
                 return
-            case .failed(let error): return fail(.failed(error))
+            case .failed(let error): return writeFailed(error)
             }
         }
         output.returnMemory(to: &loop.outputReserve)
@@ -230,6 +230,13 @@ public final class StreamSocket: SocketEventHandler {
             extras.isDrainReportDue = false
             delegate?.streamDrained(self)
         }
+    }
+
+    /// A socket that was reset stays readable, so the next reads deliver its last input and then its end. TLS allows no read after a failure.
+    @inline(never) private func writeFailed(_ error: IOError) {
+        let isRead: Bool = phase == .open && isReadingWanted && input != .ended && tls == nil
+        guard error.isReset, isRead, delegate?.readsUpToReset ?? false else { return fail(.failed(error)) }
+        unwatchWritable()
     }
 
     private enum WriteOutcome {

@@ -1,5 +1,7 @@
 /// The owner of a ``StreamSocket``. It is called on the socket's loop only.
 public protocol StreamSocketDelegate: AnyObject {
+    /// Whether input that came before a reset is still delivered if a write meets that reset first.
+    var readsUpToReset: Bool { get }
     /// Called when the connection is established, including any TLS handshake.
     func streamOpened(_ socket: StreamSocket)
     /// Called with received bytes, which are valid only during the call.
@@ -17,6 +19,7 @@ public protocol StreamSocketDelegate: AnyObject {
 }
 
 extension StreamSocketDelegate {
+    public var readsUpToReset: Bool { false }
     public func spliceTarget(of socket: StreamSocket) -> SpliceTarget? { nil }
     public func stream(_ socket: StreamSocket, spliced count: Int) {}
 }

@@ -460,6 +460,9 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     // MARK: StreamSocketDelegate
 
+    /// Redis refuses a request that is too long by its header. It says why, and closes while the rest is still being sent.
+    public var readsUpToReset: Bool { true }
+
     public func streamOpened(_ socket: StreamSocket) {
         greetedAt = pool.loop.turnStamp
         socket.send(session.opened(handshake))
