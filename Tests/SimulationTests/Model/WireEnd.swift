@@ -24,6 +24,8 @@ final class WireEnd {
     /// How long bytes may stay unacknowledged; 0 for ever.
     var userTimeoutMilliseconds = 0
     private(set) var isClosed = false
+    /// Whether its kernel knows that the connection is over. A reset that a partition has swallowed tells it nothing.
+    private(set) var hasLearnedOfEnd = false
     private let timeline: Timeline
     private let address: IPAddress
     private var unsent: [Segment] = []
@@ -125,6 +127,7 @@ final class WireEnd {
 
     private func arrived(_ segments: [Segment]) {
         guard !isClosed else { return }
+        hasLearnedOfEnd = hasLearnedOfEnd || segments.contains { if case .bytes = $0 { false } else { true } }
         received += segments
         becameReadable()
     }

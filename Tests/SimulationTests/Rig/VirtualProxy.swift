@@ -71,8 +71,8 @@ final class VirtualProxy: ModelListener {
     var pool: WatchedPool { control.pools.all[0] }
     var master: Endpoint? { pool.watch.topology.master?.endpoint }
     var clientCount: Int { workers.reduce(0) { $0 + $1.context.counters.connections[.resp] } }
-    /// The clients of all ports and their streams, without those that are still connected from other machines.
-    var connectionCount: Int { workers.reduce(0) { $0 + $1.context.clients.count } - remoteEnds.count { !$0.isClosed && $0.peer?.isClosed == false } }
+    /// The clients of all ports and their streams, without those from other machines that still seem connected.
+    var connectionCount: Int { workers.reduce(0) { $0 + $1.context.clients.count } - remoteEnds.count { !$0.isClosed && !$0.hasLearnedOfEnd } }
     var holds: Set<Hold> { pool.context.routes.holds }
     var isServing: Bool { pool.context.routes.isOpen && holds.isEmpty }
 
