@@ -16,6 +16,8 @@ from stages import CALM, CONFIRMED, CRASH, HALTED, Moment
 from topologies import TOPOLOGIES, Cluster, OneServer, Routed
 
 BUSY = "for i = 1, 1.5e7 do end"
+# Among other replies, a script is named only if Mastergate is without a core for less than a quarter of its time.
+LONG_BUSY = "for i = 1, 7.5e7 do end"
 
 
 def report(gate, table):
@@ -62,7 +64,7 @@ def test_noisy_client_is_named_with_its_errors(cell):
 @promise(CALM, way=["alone", "transaction", "pipeline"])
 def test_slow_script_is_named_and_not_the_reads_behind_it(cell, way):
     gate, key = cell.own_gate(), cell.key()
-    culprit, reader, script = cell.connect(gate), cell.connect(gate), ["EVAL", BUSY, 1, key, "secret-value"]
+    culprit, reader, script = cell.connect(gate), cell.connect(gate), ["EVAL", LONG_BUSY, 1, key, "secret-value"]
     sender = {"alone": culprit.call, "transaction": lambda *c: culprit.transaction(c), "pipeline": lambda *c: culprit.pipeline(["GET", key], c)}[way]
     thread = threading.Thread(target=sender, args=script)
     thread.start()
