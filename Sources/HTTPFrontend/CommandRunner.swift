@@ -341,6 +341,6 @@ struct CommandRunner {
     /// Gives up the link. A router is kept for the next command, unless the last one has left anything in it.
     func dropLink(closingRouter: Bool = false) {
         if let router = pool.context.routers[client.owner], closingRouter || !router.state.isEmpty { router.close() }
-        client.dispatcher.detach()?.clientLeft(client.owner, awaiting: 0)
+        client.dispatcher.detach()?.clientLeft(client.owner)
     }
 }

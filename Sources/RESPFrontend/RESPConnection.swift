@@ -780,7 +780,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if !context.searches.isEmpty { context.searches[owner] = nil }
     }
 
-    func dropSharedLink() { dispatcher.detach()?.clientLeft(owner, awaiting: session.inFlight) }
+    func dropSharedLink() { dispatcher.detach()?.clientLeft(owner) }
 
     private func dropLinks() {
         slowPath?.subscriberTicket = nil

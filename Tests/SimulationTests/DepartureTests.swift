@@ -1,5 +1,7 @@
 import Testing
 
+@testable import Proxy
+
 @Suite("Clients that have gone", .simulated) struct DepartureTests {
     @Test("the rest of a pipeline runs after a reset, unless it has to wait", arguments: [20, 800]) func reset(freezeMilliseconds: Int) throws {
         try World.run { world in
@@ -33,6 +35,28 @@ import Testing
             client.close()
             world.timeline.run(for: 2000)
             #expect(world.servers[0].count(of: "last") == (waitMilliseconds > 200 ? 0 : 1))
+        }
+    }
+
+    @Test("a write that a pause has caught on a shared link runs only if its client has stayed", arguments: [false, true], [false, true])
+    func caughtOnLink(speaksHTTP: Bool, stays: Bool) throws {
+        try World.run { world in
+            world.flags["writes-confirm"] = "replicas"
+            let proxy = try world.startProxy()
+            let end = world.connect(to: proxy, front: speaksHTTP ? .http : .resp)
+            world.timeline.run(for: 1000)
+            // A link's first write waits until the replicas have its marker, and the pause begins meanwhile.
+            for replica in world.servers.dropFirst() { replica.process.freeze(for: 100) }
+            end.send(Array((speaksHTTP ? "GET /RPUSH/list/last HTTP/1.1\r\nHost: localhost\r\n\r\n" : "RPUSH list last\r\n").utf8))
+            world.timeline.run(for: 20)
+            proxy.operate { $0.pauseAllProcesses(nil) { _ in } }
+            world.timeline.run(for: 400)
+            try #require(world.servers[0].count(of: "last") == 0)
+            if !stays { end.close() }
+            world.timeline.run(for: 400)
+            proxy.operate { $0.resume(nil) { _ in } }
+            world.timeline.run(for: 1000)
+            #expect(world.servers[0].count(of: "last") == (stays ? 1 : 0))
         }
     }
 

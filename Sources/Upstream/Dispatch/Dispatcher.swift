@@ -231,11 +231,11 @@ public struct Dispatcher {
 
     private mutating func change(to next: SharedLink?, _ owner: RequestLedger.Owner) {
         guard next !== link else { return }
-        detach()?.clientLeft(owner, awaiting: 0)
+        detach()?.clientLeft(owner)
         link = next
     }
 
-    /// Gives up the link. The caller tells it ``SharedLink/clientLeft(_:awaiting:)``, which may call back into the client.
+    /// Gives up the link. The caller tells it ``SharedLink/clientLeft(_:)``, which may call back into the client.
     public mutating func detach() -> SharedLink? {
         flags = Flags()
         return link.take()

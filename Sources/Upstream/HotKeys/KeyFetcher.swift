@@ -69,7 +69,7 @@ final class KeyFetcher: FrontConnection {
 
     /// Ends all reads without a result.
     func stop() {
-        link?.clientLeft(owner, awaiting: awaited.all.reduce(0) { $0 + ($1.value == nil ? 2 : 1) })
+        link?.clientLeft(owner)
         giveUp()
         _ = context.clients.remove(owner)
     }

@@ -708,12 +708,12 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Resumes the link after the client has read its output.
     public func clientDrained(_ owner: RequestLedger.Owner) { if patience.reader == owner { endPause() } }
 
-    /// Notes that a client has left while awaiting `count` replies.
-    public func clientLeft(_ owner: RequestLedger.Owner, awaiting count: Int) {
+    /// Notes that a client has left, perhaps with requests in flight.
+    public func clientLeft(_ owner: RequestLedger.Owner) {
         clientDrained(owner)
         if isDedicated { return release() }
         // What a hold has kept from being sent returns to the clients that are still there.
-        if count > 0, let link, link.heldBackBytes > 0, pool.settings.keepsClients {
+        if let link, link.heldBackBytes > 0, pool.settings.keepsClients, session.ledger.awaits(owner) {
             pool.recall.add(link, endsBlocking: false)
         }
     }

@@ -234,7 +234,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     private func release(_ entry: Entry) {
         let link = entry.link
         guard entry.isOwn else {
-            return entry.link.clientLeft(owner, awaiting: session.awaitedCount(of: entry.node))
+            return entry.link.clientLeft(owner)
         }
         if leavesTraces || tracking != nil || session.mayLeaveWatchedKeys { link.spend() }
         if sentScripts.any { link.noteScripts(inTransaction: sentScripts.inTransaction) }
