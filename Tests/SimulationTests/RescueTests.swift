@@ -2,10 +2,13 @@ import RESP
 import TestSupport
 import Testing
 
+@testable import Proxy
+
 /// A master comes to lack confirmed writes, and up to three real proxies must have it replaced.
 @Suite("The real proxy rescues confirmed writes", .simulated) struct RescueTests {
     enum Fault: CaseIterable { case stalePromotion, stalePromotionOfTheLastReplica, longLoading, shortLoading, oldSnapshot, shortLog, emptyRestart }
     enum Restart: CaseIterable { case fromLog, fromLongLog, fromFreshSnapshot, fromLargeSnapshot }
+    enum LateWatch: CaseIterable { case newInstance, fewerSentinels, otherSpellings }
     enum Weakness { case noRescue, noFence }
 
     /// A seed chooses the number of instances, and the time of a full sync.
@@ -89,6 +92,41 @@ import Testing
     func ledRescue(fault: Fault) throws {
         let problem = try play(seed: 2, isLed: true) { inflict(fault, on: $0) }
         #expect(problem == nil)
+    }
+
+    @Test("a watch that begins while a stale master loads has it replaced", arguments: LateWatch.allCases, [false, true])
+    func lateWatch(watch: LateWatch, isLed: Bool) throws {
+        for seed in Self.seeds {
+            try World.run(seed: seed) { world in
+                let (master, timeline) = (world.servers[0], world.timeline)
+                timeline.isTracing = false
+                world.flags["writes-confirm"] = "replicas"
+                world.flags["failover-leader"] = isLed ? "mastergate" : "redis"
+                for server in world.servers { server.fullSyncMilliseconds = 200 }
+                let first = try world.startProxy()
+                let client = world.client(of: first)
+                let snapshot = master.data
+                let writer = ModelProcess(timeline)
+                writer.every(50) { if client.unansweredCount == 0 { client.write() } }
+                timeline.run(for: 1500)
+                writer.end()
+                timeline.run(for: 100)
+                if watch == .newInstance {
+                    for thread in first.threads { thread.process.end() }
+                }
+                master.restart(from: snapshot, loadingFor: timeline.random.number(7000...8000))
+                timeline.run(for: 500)
+                if watch == .newInstance {
+                    _ = try world.startProxy()
+                } else {
+                    world.flags["sentinel"] = watch == .fewerSentinels ? "sentinel1:26379,sentinel2:26379" : "10.0.2.1:26379,10.0.2.2:26379"
+                    first.operate { $0.reloads.demand() }
+                }
+                timeline.run(for: 12_000)
+                #expect(client.acknowledged.count > 10)
+                #expect(world.rightMaster?.data.lists["list"] == client.acknowledged, "seed \(seed)")
+            }
+        }
     }
 
     @Test(

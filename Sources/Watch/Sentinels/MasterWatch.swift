@@ -240,7 +240,7 @@ final class MasterWatch: PoolWatch, MasterFinder {
             lastRefusal = nil
             return true
         }
-        let isTrusted = mayBeMaster(report) && agreement.isNamedByMajority(claim, now: now)
+        let isTrusted = (mayBeMaster(report) || awaitsExamination(report)) && agreement.isNamedByMajority(claim, now: now)
         if !isTrusted || report.role == .undisclosed { noteRefusal(claim, report.role.failure, isAdopted: isTrusted) }
         return isTrusted
     }
@@ -254,6 +254,13 @@ final class MasterWatch: PoolWatch, MasterFinder {
         case .refused: report.condition == .busy
         case .replica, .sentinel: false
         }
+    }
+
+    /// Returns whether a server is a master that loads data which may be stale. It must be examined the moment that its load ends, or else its
+    /// replicas copy it first.
+    private func awaitsExamination(_ report: ServerReport) -> Bool {
+        let isMaster: Bool = report.roleReply.map { ServerRole($0).isMaster } ?? false
+        return isMaster && report.condition == .loading && context.settings.redis.replacesEmptyMaster
     }
 
     private func startMonitor(_ endpoint: Endpoint) {

@@ -98,6 +98,8 @@ package final class ReplicationWatch {
 
     /// Begins to follow the masters that `arbiter` chooses; nil to end.
     func follow(_ arbiter: (any FailoverArbiter)?) {
+        // A reload must not end an examination: other sentinels may well name the same master.
+        if arbiter == nil, !admission.isMasterAdmitted { admission.isStarting = true }
         self.arbiter = arbiter
         admission.replacer = arbiter?.replacer
         if arbiter == nil { admission.open() }
@@ -132,6 +134,7 @@ package final class ReplicationWatch {
     package func retire() {
         guard successor == nil, !exchange(&isRetired, with: true) else { return }
         admission.forgetStream()
+        admission.isStarting = false
         admission.open()
         connect()
     }
@@ -154,6 +157,7 @@ package final class ReplicationWatch {
         former.forgetHistory()
         // A cluster's election takes the replicas' offsets into account, and the slots may have come by resharding: no rescue follows it.
         admission.forgetStream()
+        admission.isStarting = false
         former.connect()
         connect()
     }

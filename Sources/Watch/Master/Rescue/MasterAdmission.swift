@@ -33,8 +33,8 @@ final class MasterAdmission {
     private unowned let context: WatchContext
     weak var replacer: (any MasterReplacer)?
     private var rescue = MasterRescue()
-    /// Whether no master has been served yet, so that only the replicas know how far the stream had come.
-    private var isStarting = true
+    /// Whether only the replicas may know how far the stream had come: no master has been served yet, or a reload has cut an examination short.
+    var isStarting = true
     private var search: OrphanSearch?
     private var applicant: Applicant?
     /// What the applicant has told besides its survey.
@@ -68,7 +68,6 @@ final class MasterAdmission {
 
     func forgetStream() {
         rescue = MasterRescue()
-        isStarting = false
         watchPermit(at: nil)
     }
 
