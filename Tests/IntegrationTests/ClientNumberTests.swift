@@ -94,6 +94,7 @@ extension RealServers {
             let id = "\(try greet(client))"
             #expect(try other.command("PING") == .simpleString("PONG"))
             redis.process.kill9()
+            try other.awaitLossOfMaster()
             for words in [["CLIENT", "UNBLOCK", id], ["CLIENT", "KILL", "ID", id]] {
                 guard case .error(let text) = try other.command(words.map { Array($0.utf8) }) else { return #expect(Bool(false), "refused") }
                 #expect(text.hasPrefix("NOMASTER"))

@@ -151,6 +151,7 @@ extension RealServers {
             let client = try proxy.resp()
             #expect(try client.command("SET", "k", "1") == .ok)
             cluster.servers[0].process?.kill9()
+            try client.awaitLossOfMaster()
             try client.send("SET", "k", "2")
             try client.send("INCR", "k")
             for _ in 0..<2 {
@@ -161,7 +162,7 @@ extension RealServers {
             let answer = try proxy.http().get("/SET/k/3")
             #expect(answer.status == 503)
             #expect(answer.fields["retry-after"] == "1")
-            #expect(try #require(try proxy.metric("mastergate_refused_no_master_total")) >= 3)
+            #expect(try #require(try proxy.metric("mastergate_refused_no_master_total")) >= 4)
 
             try cluster.start(cluster.servers[0])
             try cluster.waitUntil("the master to be back") { try proxy.resp().command("SET", "k", "4") == .ok }

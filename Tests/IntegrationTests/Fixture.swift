@@ -161,6 +161,16 @@ extension [UInt8] {
     }
 }
 
+extension RESPClient {
+    /// Reads until the proxy refuses. Right after a kill, a command can still take the link to the dead master, and then gets UNKNOWN.
+    func awaitLossOfMaster() throws {
+        try Patience.wait("the loss to be seen") {
+            guard case .error(let text) = try command("GET", "k") else { return false }
+            return text.hasPrefix("NOMASTER ")
+        }
+    }
+}
+
 extension ReplyValue {
     static func bulk(_ text: String) -> ReplyValue { .bulkString(Array(text.utf8)) }
     static let ok = ReplyValue.simpleString("OK")
