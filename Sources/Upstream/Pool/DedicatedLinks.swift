@@ -10,6 +10,10 @@ public final class DedicatedLinks {
         /// The generation of the route to it.
         var generation: UInt64 = 0
         var count = 0
+        /// Whether requests were lost for another reason after that server was left.
+        var isOutdated: Bool = false
+
+        var hasSuspect: Bool { count == 1 && !isOutdated }
     }
 
     private unowned let pool: UpstreamPool
@@ -38,7 +42,8 @@ public final class DedicatedLinks {
     ///   - generation: that of the server which has closed the link; nil if the proxy has given the link up.
     public func lost(_ count: Int, isBlocked: Bool, closedBy generation: UInt64?) {
         guard let generation else { return count > 0 ? forgetLosses() : () }
-        if lostRequests.generation != generation { lostRequests = LostRequests(generation: generation) }
+        let beginsAnew: Bool = lostRequests.generation != generation || lostRequests.isOutdated && isLossOfCurrentServer
+        if beginsAnew { lostRequests = LostRequests(generation: generation) }
         lostRequests.count += isBlocked ? count + 1 : count
         if count > 0 { predecessor = nil }
     }
@@ -46,11 +51,22 @@ public final class DedicatedLinks {
     /// Whether a read that lost its link may run on the current server. Not if it was the only request lost with the previous
     /// server, because it may have crashed that one.
     public var mayRerun: Bool {
-        !pool.hasRoute || predecessor?.lostRequests.count != 1 && (lostRequests.count != 1 || lostRequests.generation == pool.route?.generation)
+        let hasPredecessorSuspect: Bool = predecessor?.lostRequests.hasSuspect ?? false
+        return !pool.hasRoute || !hasPredecessorSuspect && (!lostRequests.hasSuspect || isLossOfCurrentServer)
     }
 
+    private var isLossOfCurrentServer: Bool { lostRequests.generation == pool.generation && !pool.isFenced }
+
     /// Notes that requests were lost without the server's doing. An earlier crash says nothing of them.
-    func forgetLosses() { (lostRequests, predecessor) = (LostRequests(), nil) }
+    func forgetLosses() {
+        predecessor = nil
+        if isLossOfCurrentServer {
+            lostRequests = LostRequests()
+        } else {
+            // The count stays, because a link with confirmed writes reports late, and its request would then seem to be the only one.
+            lostRequests.isOutdated = lostRequests.count > 0
+        }
+    }
 
     /// Counts a router that runs a read again on links of its own. Returns false if too many do, or if not all of them
     /// could have a link to each of `servers`: they would wait for each other's.
