@@ -14,6 +14,15 @@ FORMER_TARGETS = """
     allocations bench browser check-deb check-deploy conformance containers doctor-judge failover-waits fuzz guides hit-counter http-clients
     instructions isolation job-queues kubernetes migration-rate pods pods-tls round-trips sanitize sentinel-clients soak status-page
     steady-libraries storms test-integration test-matrix test-servers write-histories"""
+# As on a busy machine, the command runs before Popen has returned.
+SLOW_START = """
+import subprocess, time
+start = subprocess.Popen.__init__
+def start_slowly(self, words, **options):
+    start(self, words, **options)
+    time.sleep(1 if "sleeper" in words[-1] else 0)
+subprocess.Popen.__init__ = start_slowly
+"""
 
 
 class Tree:
@@ -75,10 +84,12 @@ def test_interrupted_check_resumes(tree, tmp_path, name):
     assert tree.check() == (0, ["passed"] * 4, ["builds", "second", "third"])
 
 
-def test_interruption_keeps_a_failure_and_ends_the_stage(tree, tmp_path):
+@pytest.mark.parametrize("starts_slowly", [False, True])
+def test_interruption_keeps_a_failure_and_ends_the_stage(tree, tmp_path, starts_slowly):
+    (tmp_path / "sitecustomize.py").write_text(SLOW_START if starts_slowly else "")
     # The table gets a second command by the quotes.
-    tree.commit(first=f"false', 'sleep 600 & echo $! >{tmp_path}/sleeper; kill $PPID; wait")
-    assert tree.check() == (130, ["FAILED"], ["first"])
+    tree.commit(first=f"false', 'exec >/dev/null 2>&1; sleep 600 & echo $! >{tmp_path}/sleeper; kill $PPID; wait")
+    assert tree.check(PYTHONPATH=str(tmp_path)) == (130, ["FAILED"], ["first"])
     assert eventually(lambda: not os.path.exists(f"/proc/{(tmp_path / 'sleeper').read_text().strip()}/cwd"))
 
 

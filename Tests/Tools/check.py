@@ -177,12 +177,12 @@ class Runner:
         self.has_build_failed = False
 
     def succeeds(self, command: str, **variables: str) -> bool:
-        with subprocess.Popen(["sh", "-c", command], cwd=self.root, env=self.environment | variables) as process:
-            try:
-                return process.wait() == 0
-            except KeyboardInterrupt:
-                end_with_descendants(process)
-                raise
+        try:
+            # An interruption can come before Popen returns, while the command already runs.
+            return subprocess.Popen(["sh", "-c", command], cwd=self.root, env=self.environment | variables).wait() == 0
+        except KeyboardInterrupt:
+            end_descendants()
+            raise
 
     def attempt(self, stage: Stage) -> Attempt:
         if packages := [self.table.installed[tool] for tool in stage.needs if tool in self.table.installed and not is_there(tool, self.root)]:
@@ -226,14 +226,18 @@ class Runner:
             yield self.succeeds(command, **variables)
 
 
-def end_with_descendants(process: subprocess.Popen[bytes]) -> None:
+def children_of(parent: int) -> list[int]:
+    return [int(child) for child in subprocess.run(["pgrep", "-P", str(parent)], capture_output=True).stdout.split()]
+
+
+def end_descendants() -> None:
     """Ctrl-C has reached them too, and they get a moment to clean up. A signal to this process alone has not."""
-    family = [process.pid]
+    family = children_of(os.getpid())
     for member in family:
-        family += map(int, subprocess.run(["pgrep", "-P", str(member)], capture_output=True).stdout.split())
+        family += children_of(member)
     for ending, seconds in [(signal.SIGTERM, 2), (signal.SIGKILL, CLEANING_UP_SECONDS)]:
         deadline = time.monotonic() + seconds
-        while time.monotonic() < deadline and (process.poll() is None or any(os.path.exists(f"/proc/{member}/cwd") for member in family)):
+        while time.monotonic() < deadline and any(os.path.exists(f"/proc/{member}/cwd") for member in family):
             time.sleep(0.05)
         for member in family:
             with contextlib.suppress(OSError):
