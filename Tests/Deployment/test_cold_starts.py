@@ -300,12 +300,28 @@ def stop_without_handover(site: Site) -> None:
 
 def stop_after_a_question(site: Site) -> None:
     """The sentinel asks a replica for its role just before the handover, and would announce the successor while writes still wait."""
+    stop_near_a_question(site, site.install(), lead_seconds=1.6)
+
+
+def stop_during_a_question(site: Site) -> None:
+    """The same question comes while the script checks the two replicas, which takes 0.8 s here, as on a busy node."""
+    master = site.install()
+    slow_client = Path(site.cluster.folder, "slow", "redis-cli")
+    slow_client.parent.mkdir()
+    slow_client.write_text(f'#!/bin/sh\ncase $* in *"GET replica-priority") sleep 0.4 ;; esac\nexec {shutil.which("redis-cli")} "$@"\n')
+    slow_client.chmod(0o755)
+    master.variables["PATH"] = f"{slow_client.parent}:{master.variables['PATH']}"
+    stop_near_a_question(site, master, lead_seconds=2.5)
+
+
+def stop_near_a_question(site: Site, master: pods.Pod, lead_seconds: float) -> None:
+    """Starts the master's stop script `lead_seconds` before the first sentinel's next question to a replica."""
 
     def replica_fields(name: str) -> dict[str, str]:
         answers = sentinel.ask("SENTINEL", "REPLICAS", "mymaster")
         return next(fields for answer in answers if (fields := dict(zip(answer[::2], answer[1::2], strict=True)))["ip"] == name)
 
-    master, replica, sentinel = site.install(), site.servers[1], site.sentinels[0]
+    replica, sentinel = site.servers[1], site.sentinels[0]
     site.cluster.mastergate.start()
     site.cluster.await_settled("the start of Mastergate")
     pods.wait("the sentinel to see the replica's link", lambda: replica_fields(replica.full_name)["master-link-status"] == "ok")
@@ -313,7 +329,7 @@ def stop_after_a_question(site: Site) -> None:
     # The sentinel asks every 10 s, and the stop script begins its work after 2 s.
     question_at = time.time() + 10 - int(replica_fields(replica.full_name)["info-refresh"]) / 1000
     writer = pods.Writer(site.cluster.mastergate.address)
-    time.sleep(max(0, question_at - 1.6 - time.time()))
+    time.sleep(max(0, question_at - lead_seconds - time.time()))
     master.stop()
     writer.finish()
     assert writer.unknown == writer.refused == 0
@@ -413,6 +429,7 @@ TRIALS = [
     replica_without_power,
     stop_without_handover,
     stop_after_a_question,
+    stop_during_a_question,
     small_volume,
     busybox,
     cluster_node_with_new_volume,

@@ -88,13 +88,13 @@ unreached_replica() {
 
 # In a failover, the sentinel asks each replica for its role a second after its last question. If that question was recent, the sentinel would
 # announce the successor before this server has refused the waiting writes, and their outcome would be unknown to Mastergate.
-# A replica without a link is asked every second anyway.
+# A replica without a link is asked every second anyway. Reads the sentinel's list of replicas, and says no once the time to wait is over.
 was_replica_just_asked() {
-    listed_replicas | awk '
+    awk '
         field == "info-refresh" { age = $0 }
         field == "master-link-status" && $0 == "ok" && age < 1000 { found = 1 }
         { field = $0 }
-        END { exit !found }'
+        END { exit !found }' && [ "$(date +%s)" -lt "$waiting_end" ]
 }
 
 # Both long before Kubernetes loses its patience (terminationGracePeriodSeconds).
@@ -143,7 +143,7 @@ while :; do
         sleep 1
         continue
     fi
-    if [ "$(date +%s)" -lt "$waiting_end" ] && was_replica_just_asked; then
+    if listed_replicas | was_replica_just_asked; then
         release_writes
         sleep 1
         continue
@@ -160,6 +160,9 @@ while :; do
     elif [ "$answer" = yes ]; then
         # One of them is enough: a second failover that begins while one is under way is refused.
         for sentinel in $SENTINELS; do
+            replicas=$(ask_sentinel "$sentinel" SENTINEL REPLICAS "$MASTER_NAME") || continue
+            # The sentinel may have asked while the successor was checked.
+            if echo "$replicas" | was_replica_just_asked; then break; fi
             if [ "$(ask_sentinel "$sentinel" SENTINEL FAILOVER "$MASTER_NAME")" = OK ]; then
                 chosen=$sentinel
                 break
