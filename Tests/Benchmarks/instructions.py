@@ -41,7 +41,8 @@ WARMING_ROUNDS = 30
 PASSWORD = "worker-secret"
 POP = "*3\r\n$5\r\nBLPOP\r\n$4\r\njobs\r\n$1\r\n0\r\n"
 # The symbols of the functions with which paced work begins. Their closures must not match, or the closures' work would be taken off twice.
-PACED = (r".*6TickerC14becameReadableyyF", r".*10takeSample.*OwnerVtF", r".*15noteLateReplies[^y]*yyF")
+# The sweep begins in the closure that its ticker is given, because the ticker itself only schedules that closure.
+PACED = (r".*6WorkerC11beginSweeps.*yycfU_TA", r".*10takeSample.*OwnerVtF", r".*15noteLateReplies[^y]*yyF")
 
 
 class Load(NamedTuple):
@@ -109,6 +110,13 @@ def check_paced(program: Path) -> None:
     for pattern in PACED:
         if not any(re.fullmatch(pattern, symbol) for symbol in symbols):
             raise SystemExit(f"No function of {program} matches {pattern}. Correct PACED in {Path(__file__).name}.")
+
+
+def check_sweeps_are_paced(found: Profile) -> None:
+    """Ends the tool if the sweep has begun elsewhere than PACED says, because the count would then vary with the machine's speed."""
+    sweep_cost = sum(cost for symbol, cost in found.own.items() if "5sweep" in symbol)
+    if sweep_cost > found.paced:
+        raise SystemExit(f"The sweeps took {sweep_cost} instructions, but only {found.paced} count as paced. Correct PACED in {Path(__file__).name}.")
 
 
 def start_server(stack: contextlib.ExitStack, folder: str, is_cluster: bool = False) -> str:
@@ -248,6 +256,7 @@ def main() -> int:
         load = LOADS[name]
         requests = CLIENTS * load.rounds * load.depth
         found = profile(options.program, load)
+        check_sweeps_are_paced(found)
         count = measured[name] = round((found.own.total() - found.paced) / requests)
         print(f"{name:12} {count:6} instructions, recorded {counts.get(name, 'none')}; paced work {found.paced / requests:.0f}", flush=True)
         if options.top:
