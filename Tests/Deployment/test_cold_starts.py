@@ -304,7 +304,7 @@ def stop_after_a_question(site: Site) -> None:
 
 
 def stop_during_a_question(site: Site) -> None:
-    """The same question comes while the script checks the two replicas, which takes 0.8 s here, as on a busy node."""
+    """The sentinel asks a replica for its role while the stop script checks the successors. That takes 0.8 s here, as on a busy node."""
     master = site.install()
     slow_client = Path(site.cluster.folder, "slow", "redis-cli")
     slow_client.parent.mkdir()

@@ -88,7 +88,8 @@ unreached_replica() {
 
 # In a failover, the sentinel asks each replica for its role a second after its last question. If that question was recent, the sentinel would
 # announce the successor before this server has refused the waiting writes, and their outcome would be unknown to Mastergate.
-# A replica without a link is asked every second anyway. Reads the sentinel's list of replicas, and says no once the time to wait is over.
+# A replica without a link is asked every second anyway.
+# The input is an answer to SENTINEL REPLICAS. After waiting_end the result is always false, so that the handover is still tried in time.
 was_replica_just_asked() {
     awk '
         field == "info-refresh" { age = $0 }
@@ -161,7 +162,7 @@ while :; do
         # One of them is enough: a second failover that begins while one is under way is refused.
         for sentinel in $SENTINELS; do
             replicas=$(ask_sentinel "$sentinel" SENTINEL REPLICAS "$MASTER_NAME") || continue
-            # The sentinel may have asked while the successor was checked.
+            # The sentinel may have asked a replica for its role since the check above. That check only spares the clients a needless pause.
             if echo "$replicas" | was_replica_just_asked; then break; fi
             if [ "$(ask_sentinel "$sentinel" SENTINEL FAILOVER "$MASTER_NAME")" = OK ]; then
                 chosen=$sentinel
