@@ -1,3 +1,5 @@
+import Bytes
+
 /// A framing error in a client's request. The connection cannot continue after it.
 public struct RequestError: Error, Sendable, Equatable {
     public enum Kind: Sendable, Equatable {
@@ -41,4 +43,7 @@ public struct RequestError: Error, Sendable, Equatable {
 
     /// The complete error reply, to be sent before the connection closes.
     public var reply: [UInt8] { Array("-ERR Protocol error: \(message)\r\n".utf8) }
+
+    /// Returns whether a server's `reply` is such an error, behind which the server closes the connection.
+    public static func isReported(by reply: Span<UInt8>) -> Bool { reply.begins(with: "-ERR Protocol error: ") }
 }

@@ -6,7 +6,7 @@ import time
 
 from clients import CLOSED, HTTP, RESP, RESP2, is_error
 from matrix import expect, expect_equal, needs_version, promise
-from processes import eventually, wait_until
+from processes import backed_up, eventually, wait_until
 from stages import CALM, CRASH, HALTED, SMALL_VALUES, Moment
 from subscribers import WEBSOCKET, Subscriber
 from topologies import Cluster, Routed
@@ -113,6 +113,33 @@ def test_rest_of_a_refused_value_does_not_run(cell, megabytes):
     expect(is_error(reply) or reply == CLOSED, f"SET: {reply}")
     expect(client.call("PING") in ("PONG", CLOSED), "the next reply is not that of the next command")
     expect_equal(cell.stored(cell.key("canary")), None, "the counter that the value names")
+
+
+@promise(SMALL_VALUES, [RESP2], where=lambda layout: not layout.has_shards, without=["client_password", "client_users"])
+def test_link_that_redis_closes_behind_a_refusal_goes_to_nobody_else(cell):
+    gate, master = cell.own_gate({}), cell.home.master
+    # They leave idle links, so that no newer one lies above the culprit's.
+    watchers = [cell.connect(gate) for _ in range(4)]
+    for command in (["WATCH", cell.key()], ["UNWATCH"]):
+        for watcher in watchers:
+            watcher.must(*command)
+    culprit = watchers[0]
+    yield Moment.LIMITED
+    master.process.freeze()
+    culprit.send("SET", cell.key(), b"x" * (MEGABYTE + 1))
+    wait_until(lambda: not backed_up(gate.resp_port, 1), "Mastergate has read the value")
+    gate.catch_up()
+    gate.process.freeze()
+    master.process.thaw()
+    for _ in range(2):
+        master.direct.must("PING")
+    # A new client is read one turn after the refusal, in the turn that also brings the link's reset.
+    other = cell.open(gate)
+    other.send_transaction(["INCR", cell.key("n")])
+    gate.process.thaw()
+    expect_equal(other.receive_transaction(), [1], "the other client's transaction")
+    reply = culprit.receive()
+    expect(is_error(reply, "ERR") and "Protocol error" in reply.text, f"SET: {reply}")
 
 
 @promise(CALM, [HTTP])

@@ -167,6 +167,9 @@ struct OwnReplyReader {
         if isOfServer || isOfScript && isFenced, showsNoMaster(error, pin) {
             return .disowned(isFenced: isFenced)
         }
+        if RequestError.isReported(by: error) {
+            link.spend()
+        }
         context.traffic.sawError(error, for: client.owner)
         let isInserted = error.withUnsafeBytes { InsertedError.matches($0, isOfScript: isOfScript, confirmsWrites: link.confirmsWrites) }
         return isInserted ? client.disconnectionInPlaceOfError(awaitsData: false).map(Interruption.closes) : nil
