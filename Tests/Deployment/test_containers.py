@@ -119,7 +119,7 @@ def build_image():
     mounts = ['-v', '%s:%s:ro' % (toolchain, toolchain)]
     if mirror := package_mirror():
         mounts += ['-v', '%s:%s:ro' % (mirror.rstrip('/'), mirror.rstrip('/'))]
-    run('buildah', 'bud', '--network', 'host', '--format', 'docker', '--build-arg', 'BUILD_IMAGE=' + SWIFT, '--build-arg', 'RUN_IMAGE=' + DEBIAN,
+    run('buildah', 'bud', '--layers', '--network', 'host', '--format', 'docker', '--build-arg', 'BUILD_IMAGE=' + SWIFT, '--build-arg', 'RUN_IMAGE=' + DEBIAN,
         *mounts, '-f', 'docker/Dockerfile', '-t', IMAGE, '.', cwd=ROOT)
     size = [json.loads(run('podman', 'image', 'inspect', name))[0]['Size'] / 1e6 for name in (IMAGE, DEBIAN)]
     assert size[0] - size[1] <= SIZE_MAX_MB, 'the image adds %.1f MB to its base' % (size[0] - size[1])
