@@ -125,6 +125,15 @@ def test_every_stage_gets_the_one_program_unless_its_build_has_failed(tree):
     assert tree.check() == (1, ["FAILED", "not run"], ["builds"])
 
 
+def test_build_of_a_stage_that_is_due_runs_within_builds_and_decides_nothing(tree):
+    early = f"build = 'sleep 0.2; echo early >>{tree.journal}; false'"
+    tree.commit(builds="true", first="true", image=f"true\n{early}", lacking=f"true\n{early}\nneeds = ['/no/such/tool']")
+    assert tree.check() == (3, ["passed", "passed", "passed", "not run"], ["builds", "early", "first", "image"])
+    assert tree.check()[2] == ["builds"]
+    tree.commit(builds="exit 1", image="true\nbuild = 'true'")
+    assert tree.check()[1] == ["FAILED", "passed"]
+
+
 def test_only_a_stage_that_is_run_by_its_name_can_be_narrowed(tree):
     tree.commit(first='test -z "$CELLS" && ! printenv PYTEST_ADDOPTS')
     assert tree.check(CELLS="few", PYTEST_ADDOPTS="--collect-only")[0] == 0

@@ -26,7 +26,7 @@ import sys
 import time
 import tomllib
 from collections.abc import Iterator
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
 PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
@@ -54,6 +54,7 @@ class Stage:
     run: list[str]
     level: str | None = None
     program: str | None = None
+    build: str | None = None
     needs: list[str] = field(default_factory=list)
     wants: list[str] = field(default_factory=list)
     includes: list[str] = field(default_factory=list)
@@ -101,6 +102,19 @@ class Table:
     def with_included(self, names: list[str]) -> list[Stage]:
         wanted = {*names, *(included for name in names for included in self.stages[name].includes)}
         return [stage for stage in self.stages.values() if stage.name in wanted]
+
+    def with_early_builds(self, due: list[Stage]) -> list[Stage]:
+        """Lets the stage `builds` also build for the others, on the core that linking leaves idle.
+
+        The result is left to those stages: each builds the same again, from the cache, and shows the cause of a failure.
+        """
+        early = "".join(f"({stage.build}) >/dev/null 2>&1 & " for stage in due if stage.build and not self.lack(stage.needs))
+        return [
+            replace(stage, run=[f"{early}({command}); status=$?; wait; exit $status" for command in stage.run])
+            if early and stage.name == BUILDS
+            else stage
+            for stage in due
+        ]
 
     def environment_of(self, level: str, root: Path) -> dict[str, str]:
         """No variable of the caller may make a level check less."""
@@ -266,7 +280,7 @@ def check(table: Table, root: Path, level: str | None, names: list[str]) -> int:
     else:
         due = [stage for stage in shown if stage.name == BUILDS or record.verdict(stage).result == NOT_RUN]
     runner = Runner(table, root, level, record)
-    for stage in due:
+    for stage in table.with_early_builds(due):
         print(f"== {stage.name}: {stage.about}", flush=True)
         attempt = runner.attempt(stage)
         if version and version_of(root) != version:
