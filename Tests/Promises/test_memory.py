@@ -115,8 +115,8 @@ def test_rest_of_a_refused_value_does_not_run(cell, megabytes):
     expect_equal(cell.stored(cell.key("canary")), None, "the counter that the value names")
 
 
-@promise(SMALL_VALUES, [RESP2], where=lambda layout: not layout.has_shards, without=["client_password", "client_users"])
-def test_link_that_redis_closes_behind_a_refusal_goes_to_nobody_else(cell):
+@promise(SMALL_VALUES, [RESP2], where=lambda layout: not layout.has_shards, without=["client_password", "client_users"], taker=["SET", "EVAL"])
+def test_link_that_redis_closes_behind_a_refusal_goes_to_nobody_else(cell, taker):
     gate, master = cell.own_gate({}), cell.home.master
     # They leave idle links, so that no newer one lies above the culprit's.
     watchers = [cell.connect(gate) for _ in range(4)]
@@ -126,7 +126,8 @@ def test_link_that_redis_closes_behind_a_refusal_goes_to_nobody_else(cell):
     culprit = watchers[0]
     yield Moment.LIMITED
     master.process.freeze()
-    culprit.send("SET", cell.key(), b"x" * (MEGABYTE + 1))
+    words = ["SET"] if taker == "SET" else ["EVAL", "return 1", 1]
+    culprit.send(*words, cell.key(), b"x" * (MEGABYTE + 1))
     wait_until(lambda: not backed_up(gate.resp_port, 1), "Mastergate has read the value")
     gate.catch_up()
     gate.process.freeze()
@@ -139,7 +140,7 @@ def test_link_that_redis_closes_behind_a_refusal_goes_to_nobody_else(cell):
     gate.process.thaw()
     expect_equal(other.receive_transaction(), [1], "the other client's transaction")
     reply = culprit.receive()
-    expect(is_error(reply, "ERR") and "Protocol error" in reply.text, f"SET: {reply}")
+    expect(is_error(reply, "ERR") and "Protocol error" in reply.text, f"{taker}: {reply}")
 
 
 @promise(CALM, [HTTP])

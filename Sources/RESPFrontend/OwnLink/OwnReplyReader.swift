@@ -167,7 +167,8 @@ struct OwnReplyReader {
         if isOfServer || isOfScript && isFenced, showsNoMaster(error, pin) {
             return .disowned(isFenced: isFenced)
         }
-        if RequestError.isReported(by: error) {
+        // A script can return the same words. After its error, the link is checked anyway before another client gets it.
+        if !isOfScript, RequestError.isReported(by: error) {
             link.spend()
         }
         context.traffic.sawError(error, for: client.owner)
