@@ -75,6 +75,8 @@ def environment_file(folder):
 class Pod:
     """One pod; its script runs as the manifests have it, with what its volume holds."""
     count, manifests = 0, BASE
+    # As terminationGracePeriodSeconds of the servers.
+    grace_seconds = 60
 
     def __init__(self, cluster, name, service, script):
         self.cluster, self.name, self.service, self.script = cluster, name, service, script
@@ -138,12 +140,21 @@ class Pod:
 
     def stop(self):
         """Ends the pod as Kubernetes does on purpose: the stop script, SIGTERM, and the name is gone."""
-        self.spawn(['sh', os.path.join(BASE, 'scripts', 'redis-stop.sh')]).wait()
+        self.spawn(['sh', os.path.join(BASE, 'scripts', 'redis-stop.sh')]).wait(self.grace_seconds)
         self.end(signal.SIGTERM)
 
     def end(self, number):
+        logged_bytes = os.path.getsize(self.log)
         self.process.send_signal(number)
-        self.process.wait()
+        try:
+            self.process.wait(self.grace_seconds)
+        except subprocess.TimeoutExpired:
+            # Redis drops a SIGTERM while it writes its first append-only file, as after a full copy. Kubernetes then kills the server.
+            with open(self.log, 'rb') as log:
+                log.seek(logged_bytes)
+                assert b"Writing initial AOF, can't exit" in log.read(), '%s has not ended within %d s' % (self.name, self.grace_seconds)
+            self.process.kill()
+            self.process.wait()
         # A container ends with its first process.
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self.process.pid, signal.SIGKILL)

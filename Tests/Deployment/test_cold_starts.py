@@ -337,6 +337,20 @@ def stop_near_a_question(site: Site, master: pods.Pod, lead_seconds: float) -> N
     assert failover_at - question_at > 0.95, "the failover has begun within a second of the question"
 
 
+def stop_during_first_append_only_file(site: Site) -> None:
+    """Such a replica refuses to end, and so outlives the other pods until it is killed."""
+    site.install()
+    replica = site.servers[1]
+    replica.grace_seconds = 5
+    # With this delay for each key, the file is not complete before the kill.
+    for setting, value in [("appendonly", "no"), ("rdb-key-save-delay", "200000"), ("appendonly", "yes")]:
+        assert replica.ask("CONFIG", "SET", setting, value) == "OK"
+    delete(site.all)
+    assert replica.process and replica.process.returncode == -signal.SIGKILL
+    start(site.all)
+    site.write()
+
+
 def small_volume(site: Site) -> None:
     for server, megabytes in zip(site.servers, (200, 300, 300), strict=True):
         pods.run("mount", "-t", "tmpfs", "-o", f"size={megabytes}m,uid={pods.USER}", "volume", server.volume)
@@ -430,6 +444,7 @@ TRIALS = [
     stop_without_handover,
     stop_after_a_question,
     stop_during_a_question,
+    stop_during_first_append_only_file,
     small_volume,
     busybox,
     cluster_node_with_new_volume,
