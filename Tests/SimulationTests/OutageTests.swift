@@ -128,6 +128,23 @@ import Testing
         }
     }
 
+    @Test("a link that was begun in a gap of the network begins no outage while older links serve") func linkFromGap() throws {
+        try withProxy(flags: ["failover-hold": "1s", "redis-connect-timeout": "1s", "redis-warm-links": "0"]) { world, proxy in
+            let clients = (0..<VirtualProxy.workerCount).map { _ in PlainClient(of: proxy, in: world) }
+            for client in clients {
+                client.call("LLEN", "list")
+            }
+            proxy.host.side = 1
+            for client in clients {
+                client.send("AUTH", "app", "secret")
+            }
+            world.timeline.after(100) { proxy.host.side = 0 }
+            // Their links have just failed, and no sweep has followed.
+            world.timeline.run(for: 1005)
+            #expect(PlainClient(of: proxy, in: world).call("AUTH", "web", "secret").reply == .ok)
+        }
+    }
+
     @Test("a read that may have crashed one master costs no later read its second try") func formerSuspect() throws {
         try withProxy(flags: ["failover-hold": "15s"]) { world, proxy in
             let client = PlainClient(of: proxy, in: world)

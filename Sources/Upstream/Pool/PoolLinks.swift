@@ -198,11 +198,11 @@ public final class PoolLinks {
             switch noteRefusal(of: link, failure) {
             case .masterIsThere: return pool.outage.masterAnswered(now: pool.loop.nowMilliseconds)
             case .isReplyToAll: pool.outage.masterAnswered(now: pool.loop.nowMilliseconds)
-            case .masterIsUnusable: pool.outage.linkFailed(openedAt: link.askedAt)
+            case .masterIsUnusable: pool.noteFailedLink(openedAt: link.askedAt)
             }
         case .unreachable:
             pool.counters.linksFailed += 1
-            pool.outage.linkFailed(openedAt: link.askedAt)
+            pool.noteFailedLink(openedAt: link.askedAt)
         case .lost:
             pool.sampler?.report()
             term.linkLost(now: pool.loop.nowMilliseconds, pool.census)

@@ -473,11 +473,23 @@ public final class UpstreamPool {
 
     // MARK: Time
 
-    /// A server that takes no new links may still serve the old ones. Those to a frozen one get no more commands once it is given up.
+    /// A server that takes no new links may still serve the old ones.
+    private var servesOldLinks: Bool { !outage.isReportedGone && links.isAnyReady }
+
+    /// Notes that a link could not be opened. That begins an outage, unless older links serve.
+    func noteFailedLink(openedAt: Int) {
+        if servesOldLinks {
+            outage.masterAnswered(now: loop.nowMilliseconds)
+        } else {
+            outage.linkFailed(openedAt: openedAt)
+        }
+    }
+
+    /// The links to a frozen server get no more commands once that server is given up.
     private func reviewOldLinks(now: Int) {
-        if !outage.isReportedGone {
-            if links.isAnyReady { outage.masterAnswered(now: now) }
-        } else if hasRoute, isGivenUp {
+        if servesOldLinks {
+            outage.masterAnswered(now: now)
+        } else if outage.isReportedGone, hasRoute, isGivenUp {
             if sharedLinks.acceptingCount > 0 { sharedLinks.replace() }
             idle.releaseAll()
         }
