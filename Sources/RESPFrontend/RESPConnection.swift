@@ -604,8 +604,9 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func giveUpWaiting(now: Int) {
         closeWhenSettled()
-        // Restoring state has no time limit, because nobody is waiting for it.
-        guard hasPendingRequests || !session.needsRestoration, dispatcher.isOverdue(at: pool, needsMaster: needsMaster, now: now) else { return }
+        // Restoring state has no time limit, and uses up none of the next request's, because nobody is waiting for it.
+        guard hasPendingRequests || !session.needsRestoration else { return dispatcher.restartWait(now: now) }
+        guard dispatcher.isOverdue(at: pool, needsMaster: needsMaster, now: now) else { return }
         if !usesOwnLink {
             own?.giveUp()
         }

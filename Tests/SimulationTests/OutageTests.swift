@@ -145,6 +145,21 @@ import Testing
         }
     }
 
+    @Test("the time in which only a client's state has waited for a link is not taken from its next command") func waitAfterRestoration() throws {
+        try withProxy(flags: ["failover-hold": "1s", "redis-connect-timeout": "1s", "redis-warm-links": "0"]) { world, proxy in
+            let client = PlainClient(of: proxy, in: world)
+            client.call("LLEN", "list")
+            try #require(client.call("CLIENT", "NO-EVICT", "ON").reply == .ok)
+            let ownLink = try #require(world.servers[0].openConnections.first { $0.isExemptFromEviction })
+            // The next link is begun in the gap, and fails only after the whole hold.
+            proxy.host.side = 1
+            ownLink.end.sever()
+            world.timeline.after(100) { proxy.host.side = 0 }
+            world.timeline.run(for: 600)
+            #expect(client.call("LLEN", "list").reply == .integer(0))
+        }
+    }
+
     @Test("a read that may have crashed one master costs no later read its second try") func formerSuspect() throws {
         try withProxy(flags: ["failover-hold": "15s"]) { world, proxy in
             let client = PlainClient(of: proxy, in: world)

@@ -272,7 +272,7 @@ public struct Dispatcher {
         guard wait != .none else { return }
         move.formerPool.waiters.remove(waiter)
         move.pool.waiters.add(waiter)
-        waitingSince = ShortStamp(move.pool.loop.nowMilliseconds)
+        restartWait(now: move.pool.loop.nowMilliseconds)
     }
 
     /// Makes the servers wait for a client that does not read.
@@ -304,6 +304,9 @@ public struct Dispatcher {
         pool.waiters.add(waiter)
         if pool.server !== pool { pool.serverGroup?.follow(pool.server) }
     }
+
+    /// Lets the client's own wait count from now. An outage counts on.
+    public mutating func restartWait(now: Int) { waitingSince = ShortStamp(now) }
 
     public mutating func stopWaiting(at pool: UpstreamPool, _ waiter: any MasterWaiter) {
         wait = .none
