@@ -172,6 +172,35 @@ import Testing
         }
     }
 
+    @Test("writes that wait for replicas are dropped at a reset, even if their client is not being read", arguments: [false, true], [false, true])
+    func resetBehindWrites(hasOwnLink: Bool, resets: Bool) throws {
+        try withProxy(flags: ["writes-confirm": "replicas", "redis-link-buffer": "64kb", "failover-hold": "15s"]) { world, proxy in
+            let client = PlainClient(of: proxy, in: world)
+            client.call("LLEN", "list")
+            if hasOwnLink {
+                try #require(client.call("CLIENT", "NO-EVICT", "ON").reply == .ok)
+            }
+            for server in world.servers {
+                server.tellsOffset = false
+            }
+            world.timeline.run(for: 2000)
+            let writeCount = 50
+            for number in 0..<writeCount {
+                client.send("RPUSH", "list", "\(number)" + String(repeating: "x", count: 10_000))
+                world.timeline.run(for: 10)
+            }
+            if resets {
+                client.reset()
+            }
+            world.timeline.run(for: 1000)
+            for server in world.servers {
+                server.tellsOffset = true
+            }
+            world.timeline.run(for: 5000)
+            #expect(world.servers[0].data.lists["list"]?.count ?? 0 == (resets ? 0 : writeCount))
+        }
+    }
+
     @Test("the time in which only a client's state has waited for a link is not taken from its next command") func waitAfterRestoration() throws {
         try withProxy(flags: ["failover-hold": "1s", "redis-connect-timeout": "1s", "redis-warm-links": "0"]) { world, proxy in
             let client = PlainClient(of: proxy, in: world)

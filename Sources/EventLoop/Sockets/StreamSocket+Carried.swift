@@ -11,11 +11,15 @@ public protocol StreamCarrier: AnyObject {
     func carriedClosed()
     /// What has become of the bytes that it has taken.
     var delivery: Delivery { get }
+    /// Whether the peer is known to have left, although input that the socket has not read comes first.
+    var hasPeerLeft: Bool { get }
 }
 
 extension StreamCarrier {
     /// A peer that ends a stream of its connection wants nothing more of that stream.
     public var delivery: Delivery { .refused }
+    /// The reset of a stream closes its socket at once.
+    public var hasPeerLeft: Bool { false }
 }
 
 extension StreamSocket {

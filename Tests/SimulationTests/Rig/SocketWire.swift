@@ -51,6 +51,9 @@ final class SocketWire: StreamCarrier {
 
     var delivery: Delivery { end?.delivery ?? .refused }
 
+    /// A kernel shows a reset at once. An ordinary close stays hidden, as it does behind full buffers.
+    var hasPeerLeft: Bool { end?.received.contains { if case .reset = $0 { true } else { false } } ?? false }
+
     private func read() {
         guard let socket, let end else { return }
         if socket.phase == .connecting { socket.opened() }
