@@ -145,33 +145,6 @@ import Testing
         }
     }
 
-    @Test("logins that are refused at once leave no connection each at a frozen master") func refusedLogins() throws {
-        try withProxy(flags: ["upstream": "redis0", "failover-hold": "1s", "redis-connect-timeout": "1s"]) { world, proxy in
-            let master = world.servers[0]
-            func logIn() -> ReplyValue? { PlainClient(of: proxy, in: world).call("AUTH", "web", "secret").reply }
-            master.crash()
-            world.timeline.run(for: 2000)
-            master.restart()
-            master.process.freeze(for: 3000)
-            world.timeline.run(for: 500)
-            func connectionCount(afterLogins count: Int) throws -> Int {
-                for _ in 0..<count {
-                    try #require(isRefusal(logIn()))
-                    world.timeline.run(for: 20)
-                }
-                return master.openConnections.count
-            }
-            // The first client of each thread may begin the handshakes that show when the master is back.
-            let firstCount = try connectionCount(afterLogins: VirtualProxy.workerCount)
-            #expect(try connectionCount(afterLogins: 50) == firstCount)
-            try #require(world.timeline.run(atMost: 3000) { master.process.isRunning })
-            world.timeline.run(for: 20)
-            for _ in 0..<VirtualProxy.workerCount {
-                #expect(logIn() == .ok)
-            }
-        }
-    }
-
     @Test("writes that wait for replicas are dropped at a reset, even if their client is not being read", arguments: [false, true], [false, true])
     func resetBehindWrites(hasOwnLink: Bool, resets: Bool) throws {
         try withProxy(flags: ["writes-confirm": "replicas", "redis-link-buffer": "64kb", "failover-hold": "15s"]) { world, proxy in

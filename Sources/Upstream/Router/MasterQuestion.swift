@@ -66,9 +66,6 @@ public final class MasterQuestion {
         let identity: Int? = server.hasRoute ? login.flatMap { server.users.knownIdentity(user: $0.user, password: $0.password) } : nil
         let reused: UpstreamLink? = identity.flatMap(server.idle.takeForLogin)
         let isReused: Bool = reused != nil
-        // The client is refused at once, and its link would stay behind. One handshake is enough to show that the master is back.
-        let isLinkNeedless: Bool = server.isGivenUp && server.links.settlingCount > 0
-        if isLinkNeedless, !isReused, !server.idle.holds(there) { return group.follow(server) }
         let question = ServerQuestion(CommandWriter.encode(arguments), isOfClient: state == nil) { [weak self, state, login] result in
             if let (link, answer) = result {
                 if state != nil {
