@@ -8,6 +8,8 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 FOLDER = Path(__file__).resolve().parent / "releases"
 RELEASES = sorted(path.name for path in FOLDER.glob("*") if path.is_dir())
+# Only the last release has a record of its surface. Of an older one, only what guards stored data is kept.
+(LAST,) = (path.parent.name for path in FOLDER.glob("*/surface.json"))
 
 
 @dataclass(frozen=True)

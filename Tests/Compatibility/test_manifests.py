@@ -88,7 +88,7 @@ def test_only_a_job_that_deletes_itself_is_left_out():
 def test_a_change_is_noticed_through_the_renderer(variant, file, old, new, expected, tmp_path):
     k8s = shutil.copytree(records.ROOT / "k8s", tmp_path / "k8s", ignore=shutil.ignore_patterns("secrets"))
     (k8s / file).write_text((k8s / file).read_text().replace(old, new))
-    record = records.load("eeca4ec", "manifests")[variant]
+    record = records.load(records.LAST, "manifests")[variant]
     try:
         now = manifests.fixed_fields(manifests.render(k8s, record["recipe"]))
     except manifests.NoRenderer as reason:

@@ -1,4 +1,4 @@
-"""Today's program and manifests against the record of each release."""
+"""Today's program and manifests against the record of the last release, and against older records of what users have stored."""
 
 import functools
 import json
@@ -12,7 +12,7 @@ import stored_keys
 import surface
 
 ADVICE = "Bring it back, or give the upgrade step in .github/CHANGELOG.md and list the change in Tests/Compatibility/accepted.py."
-VARIANTS = [(release, variant) for release in records.RELEASES for variant in records.load(release, "manifests")]
+VARIANTS = [(release, variant) for release in records.releases_with("manifests") for variant in records.load(release, "manifests")]
 
 
 def expect_only(meant, found, release):
@@ -25,10 +25,9 @@ def rendered(recipe):
     return manifests.fixed_fields(manifests.render(records.ROOT / "k8s", json.loads(recipe)))
 
 
-@pytest.mark.parametrize("release", records.RELEASES)
-def test_the_program_keeps_what_the_release_had(release, surface_now):
-    found = surface.changes(records.load(release, "surface"), surface_now)
-    expect_only(accepted.since(release, accepted.IN_THE_PROGRAM), found, release)
+def test_the_program_keeps_what_the_last_release_had(surface_now):
+    found = surface.changes(records.load(records.LAST, "surface"), surface_now)
+    expect_only(accepted.since(records.LAST, accepted.IN_THE_PROGRAM), found, records.LAST)
 
 
 @pytest.mark.parametrize("release", records.releases_with("configurations"))
@@ -62,7 +61,3 @@ def test_the_manifests_can_be_applied_over_the_release(release, variant):
 def test_an_accepted_change_has_its_upgrade_step(entry):
     assert entry.release in records.RELEASES
     assert f"#### {entry.step}" in (records.ROOT / ".github/CHANGELOG.md").read_text().splitlines()
-
-
-def test_no_record_is_missing():
-    assert {"25c6b35", "eeca4ec", "v0.3.0", "52833d72", "v0.4.0", "v0.5.0", "v0.6.0", "v0.7.0", "v0.8.0", "v0.9.0"} <= set(records.RELEASES)

@@ -111,7 +111,7 @@ def test_an_addition_passes(edit):
     assert changes_by(edit) == []
 
 
-@pytest.mark.parametrize("part", sorted(records.load("eeca4ec", "surface")))
+@pytest.mark.parametrize("part", sorted(records.load(records.LAST, "surface")))
 def test_each_part_of_the_real_program_is_compared(part, surface_now):
     name, value = min(surface_now[part].items())
     later = copy.deepcopy(surface_now)
