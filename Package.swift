@@ -163,7 +163,7 @@ let package = Package(
         tests("MigrationTests", ["Migration", "Servers", "RESP", "TestSupport"]),
         tests("ClusterTests", ["Cluster", "Routing", "Forwarding", "RESP", "Bytes", "TestSupport"]),
         tests("GatewayTests", ["Gateway", "HTTP1", "Rendering", "RESP", "Access", "Bytes", "TestSupport"]),
-        tests("SettingsTests", ["Settings", "Access", "Bytes", "TestSupport"], exclude: ["earlier-configurations.txt"]),
+        tests("SettingsTests", ["Settings", "Access", "Bytes", "TestSupport"]),
         tests("ObservabilityTests", ["Observability", "Bytes"]),
         tests("DiagnosisTests", ["Diagnosis", "Leadership", "Sentinel", "Servers", "Settings", "Observability", "Access", "RESP", "Bytes"]),
         tests("EventLoopTests", ["EventLoop", "CLibevent", "Bytes", "TestSupport"]),
