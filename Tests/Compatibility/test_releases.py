@@ -11,7 +11,7 @@ import records
 import stored_keys
 import surface
 
-ADVICE = "Bring it back, or give the upgrade step in .github/CHANGELOG.md and list the change in Tests/Compatibility/accepted.py."
+ADVICE = "Bring it back, or list the change in Tests/Compatibility/accepted.py, as the README beside it says."
 VARIANTS = [(release, variant) for release in records.releases_with("manifests") for variant in records.load(release, "manifests")]
 
 
@@ -57,7 +57,17 @@ def test_the_manifests_can_be_applied_over_the_release(release, variant):
     expect_only(meant, manifests.changes(variant, record["objects"], now), release)
 
 
-@pytest.mark.parametrize("entry", accepted.IN_THE_PROGRAM + accepted.IN_THE_CONFIGURATIONS + accepted.IN_THE_MANIFESTS, ids=lambda entry: entry.step)
-def test_an_accepted_change_has_its_upgrade_step(entry):
-    assert entry.release in records.RELEASES
-    assert f"#### {entry.step}" in (records.ROOT / ".github/CHANGELOG.md").read_text().splitlines()
+def test_each_accepted_change_has_its_upgrade_step_or_was_in_no_doc():
+    changelog = (records.ROOT / ".github/CHANGELOG.md").read_text()
+    entries = accepted.IN_THE_PROGRAM + accepted.IN_THE_CONFIGURATIONS + accepted.IN_THE_MANIFESTS
+    assert [objection for entry in entries if (objection := accepted.objection(entry, changelog))] == []
+
+
+def test_each_accepted_change_has_its_record():
+    assert {entry.release for entry in accepted.IN_THE_PROGRAM} <= {records.LAST}
+    assert {entry.release for entry in accepted.IN_THE_CONFIGURATIONS} <= set(records.releases_with("configurations"))
+    assert {entry.release for entry in accepted.IN_THE_MANIFESTS} <= set(records.releases_with("manifests"))
+
+
+def test_a_change_to_what_users_have_stored_always_has_an_upgrade_step():
+    assert all(isinstance(entry, accepted.Accepted) for entry in accepted.IN_THE_CONFIGURATIONS + accepted.IN_THE_MANIFESTS)
