@@ -1,9 +1,10 @@
 #!/usr/bin/python3
-"""Records a release, so that the tests compare every later state with it."""
+"""Records a release in place of the last one, so that the tests compare every later state with it."""
 
 import argparse
 from pathlib import Path
 
+import accepted
 import configurations
 import manifests
 import records
@@ -11,6 +12,17 @@ import stored_keys
 import surface
 
 RUNS = 3
+
+
+def remove_record(release: str) -> None:
+    """Keeps the configurations or manifests if the new release has changed them: they are the only sample of what users have stored."""
+    changed = {"configurations": accepted.IN_THE_CONFIGURATIONS, "manifests": accepted.IN_THE_MANIFESTS}
+    folder = records.FOLDER / release
+    for path in list(folder.iterdir()):
+        if not accepted.since(release, changed.get(path.stem, [])):
+            path.unlink()
+    if not any(folder.iterdir()):
+        folder.rmdir()
 
 
 def main() -> None:
@@ -42,6 +54,7 @@ def main() -> None:
     records.save(arguments.release, "keys", keys)
     records.save(arguments.release, "surface", first)
     records.save(arguments.release, "manifests", variants)
+    remove_record(records.LAST)
     print(f"recorded {sum(map(len, first.values()))} items of the program and {len(variants)} variants of the manifests")
 
 

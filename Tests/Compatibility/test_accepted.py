@@ -2,7 +2,8 @@
 
 import pytest
 from accepted import Accepted, Undocumented, objection
-from records import LAST, Change
+from record import remove_record
+from records import LAST, Change, save
 
 CHANGELOG = """# Changelog
 
@@ -67,3 +68,13 @@ def test_what_no_doc_showed_needs_a_reason_and_no_step():
 @pytest.mark.parametrize("changes", [HOLD, [*METRIC, Change("reloadable settings", "hold", "yes", None)]])
 def test_a_setting_is_never_undocumented(changes):
     assert "needs an upgrade step" in objection(Undocumented(LAST, "No page names it.", changes), CHANGELOG)
+
+
+@pytest.mark.parametrize(("changed_since", "kept"), [("older", []), ("last", ["last", "last/manifests.json"])])
+def test_a_replaced_record_keeps_only_the_stored_data_that_has_changed(changed_since, kept, tmp_path, monkeypatch):
+    monkeypatch.setattr("records.FOLDER", tmp_path)
+    monkeypatch.setattr("accepted.IN_THE_MANIFESTS", [Accepted(changed_since, "Move the volumes.", [Change("base", "claim", "there", None)])])
+    for name in ("surface", "configurations", "keys", "manifests"):
+        save("last", name, {})
+    remove_record("last")
+    assert sorted(str(path.relative_to(tmp_path)) for path in tmp_path.rglob("*")) == kept
