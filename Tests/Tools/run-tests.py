@@ -2,7 +2,7 @@
 """Runs the tests that `swift build --build-tests` has built, and the suites in Python, side by side, and names the slowest tests.
 
     Tests/Tools/run-tests.py                     # the unit tests, the simulation, and the promises of the main job
-    Tests/Tools/run-tests.py --integration       # the other tests in Swift, the compatibility with each release, and the API of Kubernetes
+    Tests/Tools/run-tests.py --integration       # the other tests in Swift, the compatibility with the last release, and the API of Kubernetes
     Tests/Tools/run-tests.py --swift             # all tests in Swift, and no others
     Tests/Tools/run-tests.py Unseen Promises     # the jobs of either kind whose names contain one of these words
     Tests/Tools/run-tests.py --jobs 1 --times    # one after another, with the CPU time of each
