@@ -73,6 +73,8 @@ import Testing
     @Test("a hold ends when its reason does", arguments: Disturbance.allCases) func holdEnds(disturbance: Disturbance) throws {
         try play { scene in
             let (world, proxy) = (scene.world, scene.proxy)
+            // The first master has been held until it had shown its data.
+            let before = scene.watchJudge.occurrences
             let hold: Hold
             switch disturbance {
             case .stall:
@@ -95,7 +97,7 @@ import Testing
                 world.timeline.after(500) { proxy.operate { $0.resume(nil) { _ in } } }
             }
             world.timeline.run(for: 3000)
-            #expect(scene.watchJudge.occurrences == ["\(hold)"])
+            #expect(scene.watchJudge.occurrences.subtracting(before) == ["\(hold)"])
             #expect(proxy.holds == [] && scene.write(within: 10) === world.servers[0], "\(world.lastEvents)")
         }
     }

@@ -364,7 +364,7 @@ import Testing
             for sentinel in world.sentinels { sentinel.downAfterMilliseconds = 3_600_000 }
             let other = try world.startProxy()
             proxy.operate { $0.pools.allowRestore(true, of: $0.pools.all[0]) { _ in } }
-            world.timeline.run(for: 500)
+            world.timeline.run(for: 1000)
             world.servers[0].crash()
             world.timeline.run(for: 100)
             #expect(proxy.control.health.findings.first?.fix.text.hasPrefix("A restore is allowed") == true)

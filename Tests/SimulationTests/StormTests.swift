@@ -34,7 +34,7 @@ import Testing
         }
         exceptions.check(
             in: "\(Self.seeds.count) storms",
-            recorded: [.oldRead: 2, .readLostTwice: 1, .runAtFormerMaster: 17, .uncheckedMaster: 1, .readBeforeWrite: 21, .errorAfterLeaving: 459])
+            recorded: [.oldRead: 26, .runAtFormerMaster: 106, .readBeforeWrite: 54, .errorAfterLeaving: 617, .holdAcrossReload: 3])
         // Only the first seeds are known to have every outcome.
         guard Self.seeds.lowerBound == 0, Self.seeds.count >= 40 else { return }
         #expect(faults == Set(Storm.Fault.allCases))

@@ -35,7 +35,8 @@ import Testing
                 let proxy = try world.startProxy()
                 world.timeline.run(for: 7000)
                 let findings = proxy.control.health.findings
-                let foreseen = findings.contains { $0.severity >= .warning || $0.id == "one-machine" }
+                let isOfOtherMachine = { (finding: Finding) in finding.id == "machine-loss" && finding.server != world.servers[0].host.firstAddress }
+                let foreseen = findings.contains { $0.severity >= .warning && !isOfOtherMachine($0) || $0.id == "one-machine" }
                 lose(world.servers[0].host, in: world)
                 _ = world.timeline.run(atMost: 30_000) { proxy.master != world.servers[0].endpoint }
                 let works = isWritable(proxy, in: world)

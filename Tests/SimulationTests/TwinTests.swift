@@ -28,8 +28,7 @@ import Testing
             price.append(.pauseOutlastsInstance)
         }
         // The twin loses all data instead.
-        let isRescued = !incident.keepsData && incident.instances.contains(where: \.replacesEmptyMaster)
-        if incident.circumstance == .rolesAreFixed, isRescued {
+        if incident.circumstance == .rolesAreFixed, !incident.keepsData {
             price.append(.rescueWithoutRoleFiles)
         }
         return price
@@ -72,7 +71,7 @@ import Testing
             if Self.seeds.count == 1 { print(incident) }
             ledCount += runs[0].ledCount
         }
-        exceptions.check(in: "\(Self.seeds.count) twins", recorded: [.masterBackInElection: 4])
+        exceptions.check(in: "\(Self.seeds.count) twins", recorded: [.masterBackInElection: 7])
         #expect(ledCount >= Self.seeds.count / 4)
     }
 

@@ -37,7 +37,9 @@ struct HoldJudge {
     }
 
     mutating func replyArrived(_ reply: ReplyValue, to command: ModelClient.Command, isBeyondClientMemory: Bool) {
-        switch reply.errorCode {
+        // A master that is cut off goes on answering reads.
+        let isCutOff = reply.errorCode == "NOMASTER" && reply.errorText?.contains("cut off") == true
+        switch isCutOff ? "NOREPLICAS" : reply.errorCode {
         case "NOMASTER": judge(reply, to: command, outageSince: servedAt, isBeyondClientMemory: isBeyondClientMemory)
         case "NOREPLICAS":
             // Over HTTP, a refusal arrives together with the later replies of its pipeline.
