@@ -40,5 +40,6 @@ final class AbsentWorkers: RouteSink, WatchEvents {
     func readServersChanged(_ servers: ReadServers?, ofPool pool: Int) {}
     func clusterChanged(_ map: ClusterMap, ofPool pool: Int) {}
     func routingChanged() {}
+    func masterReached(_ offset: UInt64, ofPool pool: Int) {}
     func tell(loop: Int?, _ answer: ConfirmationAnswer, ofPool pool: Int) {}
 }

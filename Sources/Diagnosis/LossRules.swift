@@ -32,8 +32,8 @@ struct LossRules {
             list.add(
                 .fewReplicas, .warning, at: master, "if \(master) dies, no replica is left to confirm writes, so they will be refused",
                 lacking: [.replicas(of: master)], fix: Fix(["Add a second replica."], fallback: [.acceptWithoutReplica]))
-        // The loss of the master shows the first too, and the second takes the loss of a sentinel.
-        case .unconfirmed, .noMajority: break
+        // The loss of the master shows the first too, and the others take the loss of a sentinel.
+        case .unconfirmed, .noMajority, .cutOff: break
         }
     }
 
@@ -162,6 +162,11 @@ struct LossRules {
             return ("no replica is left to confirm the writes of \(master) or its successor", [.replicas(of: master)], addReplica)
         case .lateElection(let milliseconds): return (Self.lateness(milliseconds), [], Self.timerStep)
         case .noMajority: return ("writes fail, because no majority of the sentinels is left", [.sentinels], "Give three sentinels a machine each.")
+        case .cutOff:
+            return (
+                "writes fail until you set `sentinel.on_quorum_loss: serve`, because the master then seems cut off from a replica and most sentinels",
+                [.sentinels], "Give three sentinels a machine each."
+            )
         case .noElection(let votes, let known, let needed):
             return (
                 "no failover comes: \(votes) of the \(known) \(voters) \(votes == 1 ? "is" : "are") left, and \(needed) must vote", [.sentinels],

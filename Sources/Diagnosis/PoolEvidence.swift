@@ -66,8 +66,6 @@ package struct PoolEvidence {
     package var idleSentinels: Set<SentinelID> = []
     /// The name of each member's machine, by the member's address, where that can be told.
     package var machines: [String: String] = [:]
-    /// Whether commands fail while no majority of the sentinels answers.
-    package var refusesWithoutMajority = false
     /// In seconds since 1970.
     package var nowSeconds = 0
     /// Their last answers to whether Mastergate could lead a failover; nil if they were not asked.

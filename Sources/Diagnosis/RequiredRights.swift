@@ -13,7 +13,7 @@ package struct RequiredRights: Equatable {
     package init(_ pool: Settings.Pool, in settings: Settings, includesHints: Bool = false) {
         let isCluster = if case .cluster = pool.source { true } else { false }
         addMonitoring(pool, isCluster: isCluster)
-        if pool.redis.replacesEmptyMaster { addReplacement(pool.redis, isCluster: isCluster) }
+        if pool.redis.replacesEmptyMaster, isCluster || pool.source == .sentinels { addReplacement(pool.redis, isCluster: isCluster) }
         if pool.redis.writes.areConfirmed { addConfirmation() }
         if pool.redis.leadsFailovers, isCluster || pool.source == .sentinels { addLeading(isCluster: isCluster) }
         addServices(pool, settings)
@@ -28,8 +28,6 @@ package struct RequiredRights: Equatable {
     private mutating func addHints(_ redis: Settings.Redis, isCluster: Bool) {
         var hinted: RequiredRights = RequiredRights()
         if !redis.leadsFailovers { hinted.addLeading(isCluster: isCluster) }
-        // Both hints imply it.
-        if !redis.replacesEmptyMaster { hinted.addReplacement(redis, isCluster: isCluster) }
         if !redis.writes.areConfirmed { hinted.addConfirmation() }
         func marked(_ rights: [RedisRight]) -> [RedisRight] {
             rights.filter { !$0.isOptional }.map { right in
@@ -55,10 +53,8 @@ package struct RequiredRights: Equatable {
 
     private mutating func addReplacement(_ redis: Settings.Redis, isCluster: Bool) {
         let key = RedisRight.markerKey
-        let isPrecaution: Bool = redis.replacesEmptyMaster && !redis.insistsOnReplacement
-        let examples: [String] = ["info", "client|pause 0", "client|unpause", "client|kill id 0"]
-        watch += examples.map { RedisRight($0, for: "failover.empty_master", isOptional: isPrecaution) }
-        if isCluster { watch += Self.needed("failover.empty_master", "cluster|failover") }
+        let examples: [String] = ["info", "client|pause 0", "client|unpause", "client|kill id 0"] + (isCluster ? ["cluster|failover"] : [])
+        watch += examples.map { RedisRight($0, for: "failover.empty_master", isOptional: !redis.insistsOnReplacement) }
         watch += Self.optional("mastergate allow-restore", "set \(key) 1", "pexpire \(key) 0", "exists \(key)")
         if isCluster { watch += Self.optional("mastergate allow-restore", "readonly") }
         if redis.writes.areConfirmed { watch += Self.optional("failover.empty_master", "eval_ro x 0", "zrange \(key) 0 0") }

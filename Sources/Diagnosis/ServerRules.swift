@@ -1,4 +1,5 @@
 import Observability
+import Settings
 
 /// Finds what is wrong with the servers' roles, memory and disks.
 struct ServerRules {
@@ -86,8 +87,9 @@ struct ServerRules {
                 lacking: [.replicas(of: master)], fix: Fix(["Start the replicas."], fallback: Fix.Step.lowerReplicasMin(to: good)))
         }
         if !vitals.hasAppendOnlyFile, configuration["save"] == "" {
+            let rescue: String = pool.failsOver && pool.settings.redis.replacesEmptyMaster ? ", unless a replica can take over" : ""
             list.add(
-                .noPersistence, .notice, at: master, "\(master) has no persistence, so a restart empties it and any replica that follows it",
+                .noPersistence, .notice, at: master, "\(master) has no persistence, so a restart empties it and any replica that follows it\(rescue)",
                 fix: ["If the server is only a cache, do nothing.", .runThere("CONFIG SET appendonly yes"), .keepSetting])
         }
     }
@@ -98,11 +100,23 @@ struct ServerRules {
         list.add(.saveFailed, .warning, at: server.address, "\(server.address) has failed to save to its disk", fix: ServiceRules.saveFix)
     }
 
+    /// The settings that are on, and that rely on what the servers tell Mastergate.
+    private var protections: [String] {
+        let redis: Settings.Redis = pool.settings.redis
+        let isOn: KeyValuePairs<String, Bool> = [
+            "failover.empty_master": pool.failsOver && redis.replacesEmptyMaster,
+            "sentinel.on_quorum_loss": pool.settings.source == .sentinels && pool.settings.sentinel.onQuorumLoss == .protect,
+            "redis.read_max_lag": redis.reading.policy != .master && redis.reading.lagMax != .any,
+        ]
+        return isOn.filter(\.value).map(\.key)
+    }
+
     private func noteMissingLogin() {
         let prefix: String = pool.settings.settingsPrefix
         let cause: String = "Redis wants a password, and \(prefix).password is not set"
         let fix: Fix = ["Set \(prefix).password. If clients bring their own passwords, set \(prefix).watch_password instead."]
-        list.add(.notChecked, .unchecked, "the servers are not checked: \(cause)", fix: fix)
+        let risk: String = protections.isEmpty ? "" : "; without a login, \(CountText.list(protections)) cannot protect your data"
+        list.add(.notChecked, .unchecked, "the servers are not checked: \(cause)\(risk)", fix: fix)
         if pool.settings.redis.leadsFailovers, pool.failsOver {
             list.add(.cannotLead, .warning, "Mastergate cannot lead a failover: \(cause)", fix: fix)
         }

@@ -27,8 +27,21 @@ struct ServiceRules {
                     "Restore the mirror's server, or mirror fewer commands.", "Copy the data again, because the mirror lacks the dropped commands.",
                 ])
         }
+        checkIsolation()
         pool.writes.forEach(check)
         if let rescue = pool.rescue { check(rescue) }
+    }
+
+    private func checkIsolation() {
+        guard let master = pool.topology.master?.endpoint, !pool.topology.lostReplicas.isEmpty else { return }
+        let replicas: String = CountText.list(pool.topology.lostReplicas.map(\.description))
+        list.add(
+            .writesStalled, .critical, at: "\(master)",
+            "writes to \(master) stand still: it is cut off from \(replicas) and from most sentinels, which may replace it",
+            fix: [
+                "Restore the network to the sentinels, or start them.",
+                "If their machines are dead, set `sentinel.on_quorum_loss: serve` and reload. If they are only cut off, that loses writes.",
+            ])
     }
 
     private func checkTimers() {

@@ -1,4 +1,5 @@
 import Sentinel
+import Settings
 
 /// Takes members of a pool away, and applies the rules of the sentinels or the cluster to the rest.
 struct Survival {
@@ -12,6 +13,8 @@ struct Survival {
         case lateElection(milliseconds: Int)
         /// Mastergate refuses writes for lack of a majority of the sentinels.
         case noMajority
+        /// Mastergate takes the master for cut off: most sentinels are gone, and a replica that could be promoted.
+        case cutOff
         /// The server that is the master then has fewer replicas than its `min-replicas-to-write`.
         case tooFewReplicas(server: String, left: Int)
         /// No replica is left for `writes.confirm`.
@@ -38,10 +41,10 @@ struct Survival {
         let masters = pool.groups.map(\.master.address) + (silentMaster.map { [$0] } ?? [])
         if !lost.isDisjoint(with: masters) {
             if let failure = pool.cluster == nil ? election(losing: lost) : clusterElection(losing: lost) { failures.insert(failure, at: 0) }
-        } else if needsMajority(losing: lost),
+        } else if let failure = failureWithoutMajority(losing: lost),
             pool.sentinels.count(where: { $0.report != nil && !lost.contains($0.address) }) < pool.topology.majority
         {
-            failures.append(.noMajority)
+            failures.append(failure)
         }
         return failures
     }
@@ -107,8 +110,13 @@ struct Survival {
     }
 
     /// Confirmed writes go on without a replica only if a majority of the sentinels says that the replica is not being promoted.
-    private func needsMajority(losing lost: Set<String>) -> Bool {
-        guard pool.sentinels.contains(where: { $0.report != nil && lost.contains($0.address) }) else { return false }
-        return pool.refusesWithoutMajority || pool.settings.redis.writes.areConfirmed && pool.servers.contains { lost.contains($0.address) }
+    private func failureWithoutMajority(losing lost: Set<String>) -> Failure? {
+        guard pool.sentinels.contains(where: { $0.report != nil && lost.contains($0.address) }) else { return nil }
+        let policy: Settings.QuorumLoss = pool.settings.sentinel.onQuorumLoss
+        let lostServers: [ServerEvidence] = pool.servers.filter { lost.contains($0.address) }
+        if policy == .refuse || pool.settings.redis.writes.areConfirmed && !lostServers.isEmpty { return .noMajority }
+        // Sentinels that are down have findings of their own.
+        let isByLayout: Bool = pool.sentinels.count { !lost.contains($0.address) } < pool.topology.majority
+        return policy == .protect && isByLayout && lostServers.contains { $0.follows && pool.mayTakeOver($0) } ? .cutOff : nil
     }
 }

@@ -10,6 +10,8 @@ struct ConfirmedPosition {
     var isWitnessed = true
     /// Streams that ended, or branched off, before this position, and how much of the present stream they have.
     private var staleStreams: [(id: String, offset: UInt64)] = []
+    /// The streams of the former masters. One that has not been made a replica yet goes on with its stream.
+    private var formerStreamIDs: [String] = []
 
     init(_ offset: UInt64, of streamID: String) {
         self.offset = offset
@@ -23,6 +25,7 @@ struct ConfirmedPosition {
         }
         staleStreams = staleStreams.filter { $0.id != nextStreamID }.map { ($0.id, 0) }
         noteStale(streamID, having: 0)
+        formerStreamIDs = formerStreamIDs.suffix(Self.staleStreamsMax - 1) + [streamID]
         streamID = nextStreamID
         offset = next
     }
@@ -41,6 +44,7 @@ struct ConfirmedPosition {
     /// Returns how much of the stream a master may have; nil if its offset does not tell, as after a start from an append-only file.
     func possibleOffset(of master: ReplicationHistory.Sample) -> UInt64? {
         if let proven = provenOffset(of: master) { return proven }
+        if formerStreamIDs.contains(master.id) { return 0 }
         guard let former = master.former else { return nil }
         if let stale = staleStreams.first(where: { $0.id == master.id || $0.id == former.id }) { return stale.offset }
         // Offsets go on from stream to stream, so an unknown stream with a later offset stands for failovers that were missed.

@@ -3,7 +3,7 @@ import Forwarding
 import RESP
 
 /// Stands between a link's owner and its socket with `writes.confirm: replicas`. Every request to a master passes one, so the promise holds
-/// whoever has chosen the link.
+/// whoever has chosen the link. Without that setting, a link has one while its master is cut off, only to hold and refuse writes.
 ///
 ///     owner ──▶ pending ──a replica is in step──▶ marker · requests · marker ──▶ master
 ///     owner ◀── held ◀──a round has confirmed them── replies, without those to markers ◀──┘
@@ -17,6 +17,8 @@ public struct LinkJournal: ~Copyable {
         public var now = 0, wallMilliseconds = 0
         /// Whether writes may be sent: a replica is in step, or none is needed.
         public var mayWrite = true
+        /// What they get if they may not.
+        public var refusal = WriteRefusal.noReplica
         /// How long they wait for that, in milliseconds.
         public var holdMilliseconds = 0
         /// The hold counts from here for all writes, if that is earlier than their own wait.
@@ -41,8 +43,8 @@ public struct LinkJournal: ~Copyable {
             case listing
             /// One of the ``KeyspaceScripts`` before the request that it answers, or their trial.
             case keyspaceScript, keyspaceTrial
-            /// A command of the proxy stands in for a request, whose client gets a ``ReplicaRefusal``.
-            case refusal(isExec: Bool)
+            /// A command of the proxy stands in for a request, whose client gets a ``WriteRefusal``.
+            case refusal(WriteRefusal, isExec: Bool)
             /// All the rest, whose replies cannot be counted.
             case uncounted
         }
@@ -68,6 +70,7 @@ public struct LinkJournal: ~Copyable {
         var repliesEnd = 0
     }
 
+    private let confirms: Bool
     private let holdsReads: Bool
     private var sorter: RequestSorter
     private var marker = LinkMarker()
@@ -101,12 +104,15 @@ public struct LinkJournal: ~Copyable {
     public private(set) var failure: String?
     /// The error for the last marker that could not be made, until somebody takes it.
     public var markerRefusal: String?
+    /// How many writes have got ``WriteRefusal/cutOff``, until somebody takes the count.
+    public var cutOffCount = 0
 
     /// - Parameter filteredBytesMax: a larger reply keeps its markers.
     public init(
-        _ kinds: CommandKinds, holdsReads: Bool, database: Int = 0, nestingDepthMax: Int = 128, version: ServerVersion? = nil,
-        filteredBytesMax: Int = .max
+        _ kinds: CommandKinds, confirms: Bool = true, holdsReads: Bool, database: Int = 0, nestingDepthMax: Int = 128,
+        version: ServerVersion? = nil, filteredBytesMax: Int = .max
     ) {
+        self.confirms = confirms
         self.holdsReads = holdsReads
         self.database = SelectedDatabase(database)
         sorter = RequestSorter(kinds)
@@ -174,7 +180,7 @@ public struct LinkJournal: ~Copyable {
             sorter.take(piece, of: rest)
             if let (isExec, byteCount) = refused {
                 refused = (isExec, byteCount + piece.byteCount)
-                if !sorter.isMidRequest { sendStandIn(to: &output) }
+                if !sorter.isMidRequest { sendStandIn(for: conditions.refusal, to: &output) }
             } else if let command = piece.keyspaceCommand, entries.last?.hiding == .byScript {
                 let script = scripts.request(for: command, tag: conditions.markerTag)
                 output.append(script)
@@ -221,8 +227,13 @@ public struct LinkJournal: ~Copyable {
             // The commands after a refused MULTI would run on their own. Its EXEC is refused.
             if !opens {
                 refused = (isExec, 0)
+                cutOffCount += conditions.refusal == .cutOff ? 1 : 0
                 return true
             }
+        }
+        guard confirms else {
+            note(piece, isHeld: false, hiding: .none)
+            return true
         }
         let keepsMarker = piece.kind == .select && sorter.mayInsert && marker.databaseChanges(inBatch: openMark != nil)
         if sorter.mayInsert, !piece.kind.leavesLinkClean, !piece.writes, !keepsMarker {
@@ -279,7 +290,7 @@ public struct LinkJournal: ~Copyable {
     /// Returns whether a request that must be confirmed can be sent now. The first write makes the marker.
     private mutating func isAdmitted(writes: Bool, to output: inout ByteBuffer, _ conditions: Conditions) -> Bool {
         if conditions.mayWrite {
-            guard writes, sorter.mayInsert, openMark == nil else { return true }
+            guard confirms, writes, sorter.mayInsert, openMark == nil else { return true }
             switch marker.state {
             case .ready where !marker.mayBeginBatch: return false
             case .ready, .refused: return true
@@ -297,11 +308,11 @@ public struct LinkJournal: ~Copyable {
         return false
     }
 
-    private mutating func sendStandIn(to output: inout ByteBuffer) {
+    private mutating func sendStandIn(for refusal: WriteRefusal, to output: inout ByteBuffer) {
         guard let (isExec, byteCount) = refused.take() else { return }
         guard !sorter.isUncountable else {
             // Its reply cannot be found among the others, so the server must give the error. No earlier byte counts as unsent from now on.
-            let standIn = isExec ? OwnCommand.encode("EXEC", "NOREPLICAS") : ReplicaRefusal.script
+            let standIn = isExec ? OwnCommand.encode("EXEC", "REFUSED") : refusal.script
             output.append(standIn)
             entries.last?.sentBytes += standIn.count
             entries.last?.ownerBytes = 0
@@ -311,7 +322,7 @@ public struct LinkJournal: ~Copyable {
         output.append(standIn)
         entries.append(
             Entry(
-                role: .refusal(isExec: isExec), repliesLeft: 1, ownerBytes: byteCount,
+                role: .refusal(refusal, isExec: isExec), repliesLeft: 1, ownerBytes: byteCount,
                 sentBytes: standIn.count))
     }
 
@@ -438,7 +449,7 @@ public struct LinkJournal: ~Copyable {
         switch entry.role {
         case .requests, .uncounted, .listing, .keyspaceScript: break
         case .keyspaceTrial: trial.answered(isError: isError)
-        case .refusal(let isExec): (isExec ? ReplicaRefusal.ofTransaction : ReplicaRefusal.ofCommand).withUnsafeBytes { held.append($0) }
+        case .refusal(let refusal, let isExec): refusal.reply(toExec: isExec).withUnsafeBytes { held.append($0) }
         case .creation where isError:
             marker.refused(isByNoMaster: NotMasterReply.isReadOnly(beginning.span) || beginning.starts(with: "-MOVED ".utf8), now: now)
             markerRefusal = errorText

@@ -4,7 +4,8 @@
 /// |---|---|
 /// | tells an offset | the server has a later one in that stream |
 /// | is empty | the server has keys |
-/// | has data without an offset | the server has later markers |
+/// | would tell the offset if it had the stream | the server has the stream |
+/// | may have lost its offset in a restart | the server has later markers |
 /// | loads its data | none |
 public struct LossProof {
     /// What a master that is not served yet shows of itself.
@@ -13,6 +14,10 @@ public struct LossProof {
         public var isLoading = false
         public var hasReplica = false
         public var hasAppendOnlyFile = false
+        /// Whether a restart keeps the offset of its data, as that from a snapshot does since Redis 7.
+        public var keepsOffset = false
+        /// Whether this process already ran while another server was the master. A replica keeps its offset when it is promoted.
+        public var ranBesidePredecessor = false
         /// The earliest time since which it may have taken writes, in monotonic milliseconds; nil if it has taken none.
         public var writableSince: Int?
         public var markers: MarkerTimes?
@@ -58,6 +63,8 @@ public struct LossProof {
         }
         // An append-only file may have recorded the removal of all keys, which a lagging replica has missed.
         if master.sample.hasStartedEmpty == true { return server.sample.hasKeys && (isWhole || !master.hasAppendOnlyFile) }
+        // A replica that this instance has not followed may be older than the master's snapshot.
+        if position.isWitnessed, master.keepsOffset || master.ranBesidePredecessor && isWhole { return true }
         guard let own = master.markers, let theirs = server.markers else { return false }
         // Markers are removed only at a master that has a replica.
         let countsMissing = isWhole && position.isWitnessed && !master.hasReplica && !master.hasEvicted

@@ -121,11 +121,17 @@ public struct MasterRescue: ~Copyable {
         return .giveUp(reason)
     }
 
+    /// Lets the time limit count from now if a successor is known, because no failover could have begun yet.
+    public mutating func restartClock(now: Int) { if !holders.isEmpty { attempt?.beganAt = now } }
+
     /// Records that a master is served which needs no rescue.
     public mutating func masterAccepted() {
         if !holders.isEmpty { hasJustRescued = true }
         attempt = nil
     }
+
+    /// Ends the attempt without a verdict, and returns the servers that it has asked.
+    public mutating func abandonAttempt() -> Set<Endpoint> { attempt.take()?.servers ?? [] }
 
     public mutating func serverAnswered(_ server: Endpoint, _ answer: Answer) {
         attempt?.answers[server] = answer

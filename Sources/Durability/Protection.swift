@@ -5,6 +5,8 @@ public struct Protection: Sendable, Equatable {
     public var hasReplicaInStep = false
     /// Whether a new master still refuses writes because of `min-replicas-to-write`.
     public var lacksGoodReplicas = false
+    /// Whether the master may be replaced at this moment by sentinels that are out of reach, so that it must get no writes.
+    public var isCutOff = false
     /// See ``Marker/init(name:tag:database:)``; nil if the master has no slot.
     public var markerTag: String? = ""
     /// How long writes wait, in milliseconds; nil for as long as the pool's commands do.

@@ -41,6 +41,8 @@ public struct UpstreamHandshake: Sendable {
     public var mustBeInCluster = false
     /// Whether the server must report that it is a master. Off for a fixed server, which is trusted to be one.
     public var verifiesRole: Bool
+    /// Whether to ask for the ``UpstreamSession/stream`` even if the role is not verified.
+    public var asksForStream = false
 
     /// Credentials that a client has sent to Redis itself.
     public struct Client: Sendable {
@@ -120,7 +122,7 @@ public struct UpstreamSession: ~Copyable {
     private enum Awaited {
         case authentication
         case greeting(isNeeded: Bool)
-        case ignored, identity, database, data, role, greetedRole, information, sign
+        case ignored, identity, database, data, role, greetedRole, information, sign, stream
     }
 
     /// The server's reply to HELLO; nil if it was not asked, or does not know the command.
@@ -131,6 +133,8 @@ public struct UpstreamSession: ~Copyable {
     public private(set) var demandsPassword = false
     /// The link's id at the server; nil if unknown. Source: https://redis.io/docs/latest/commands/client-id/
     public private(set) var clientID: Int?
+    /// Nil unless the server has answered ROLE as a master.
+    package private(set) var stream: RestartSigns.Stream?
     /// Whether the server has passed all checks. Other replies may still be awaited.
     private var hasPassed = false
     private var replies = ReplyStream(bytesMax: 1 << 20)
@@ -189,6 +193,10 @@ public struct UpstreamSession: ~Copyable {
             CommandWriter.append("PING", to: &output)
             awaited.append(.data)
         }
+        if handshake.asksForStream, !handshake.verifiesRole {
+            CommandWriter.append("ROLE", to: &output)
+            awaited.append(.stream)
+        }
         CommandWriter.append(handshake.verifiesRole ? "ROLE" : "PING", to: &output)
         awaited.append(handshake.verifiesRole ? .role : .sign)
         // Last, because the client's user may not be permitted to run the rest.
@@ -244,6 +252,11 @@ public struct UpstreamSession: ~Copyable {
         return Int(exactly: id)
     }
 
+    private static func stream(in role: ReplyValue) -> RestartSigns.Stream? {
+        guard let parts = role.elements, parts.count >= 3, parts[0].text == "master", case .integer(let offset) = parts[1] else { return nil }
+        return RestartSigns.Stream(offset: UInt64(clamping: offset), hasReplica: parts[2].elements?.isEmpty == false)
+    }
+
     /// Returns whether the error says that the server runs nothing until it has its data.
     private static func isWithoutData(_ text: String) -> Bool { text.hasPrefix("LOADING") || text.hasPrefix("MASTERDOWN") }
 
@@ -279,7 +292,9 @@ public struct UpstreamSession: ~Copyable {
             return reply.fields?["role"] == "master" ? .ready : .failed(.notMaster("HELLO names no master"))
         case (.role, .error(let text)), (.information, .error(let text)):
             return .failed(text.hasPrefix("NOAUTH") ? .authentication(text) : .notMaster(text))
+        case (.stream, _): stream = Self.stream(in: reply)
         case (.role, _):
+            stream = Self.stream(in: reply)
             let kind = reply.elements?.first?.text
             return kind == "master" ? .ready : .failed(.notMaster("ROLE answers \(kind ?? "nothing known")"))
         case (.information, _):

@@ -454,7 +454,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         pool.timeScripts(bytes, completing: count, for: owner)
         replySizes.add(bytes: bytes.count, completed: count)
         if count > 0, usualReplies < NewcomerWindow.usualMax { usualReplies &+= 1 }
-        if count > 0, ReplicaRefusal.matches(bytes), unfinished?.replies?.hasPart != true { return replies.fail(.noReplica) }
+        if count > 0, let refusal = WriteRefusal(reply: bytes), unfinished?.replies?.hasPart != true {
+            return replies.fail(refusal == .cutOff ? .masterIsCutOff : .noReplica)
+        }
         if count > 0, unfinished?.replies?.isEmpty != false {
             responder.respondToOldest(bytes, http)
         } else {

@@ -35,6 +35,8 @@ package struct MasterChange: ~Copyable {
         case warnOfUnknownOffset
         /// Make a replica follow nobody.
         case detach(Endpoint)
+        /// Make a replica follow another server.
+        case attach(Endpoint, to: Endpoint)
         /// Ask one of ``fitSentinels(in:)`` for a failover, and call ``sentinelAnswered(refusal:in:)``.
         case askSentinel
         /// The change is over. Make the master a replica of the successor; without one, leave the master as it was.
@@ -68,6 +70,8 @@ package struct MasterChange: ~Copyable {
         var hasDetached: Bool = false
         /// The replica that has refused to be detached.
         var undetached: Endpoint?
+        /// The replicas that were sent back to the former master.
+        var returned: Set<Endpoint> = []
     }
 
     /// An operator waits until the successor is adopted, and so beyond the job.
@@ -340,12 +344,23 @@ package struct MasterChange: ~Copyable {
         }
         self.job = job
         if group.hasAnsweringSentinel, fitSentinels(in: group).isEmpty {
-            if group.prospects.isFailoverUnderWay { return actions + refused(Self.busy, in: group) }
+            if group.prospects.isFailoverUnderWay { return actions + returnReplicas(in: group) + refused(Self.busy, in: group) }
             if !fitSentinels(in: group, reach: .any).isEmpty { return actions + refused(Self.outOfReach, in: group) }
             if job.successors != nil { return actions + refused(Self.wrongChoice, in: group) }
         }
         state = .asking
         return actions + [.askSentinel]
+    }
+
+    /// A failover cannot be undone before its leader is done. That leader waits for replicas to copy the stale master, which they must not,
+    /// and gives up only after `failover-timeout`. It is content with a link to any server, and the former master has their data.
+    private mutating func returnReplicas(in group: GroupState) -> [Action] {
+        guard let job, job.cause.isRescue, let holders = job.successors, let failover = group.prospects.unfinishedFailover(to: job.master),
+            failover.predecessor == holders.first
+        else { return [] }
+        let replicas: [Endpoint] = failover.awaited.filter { !job.returned.contains($0) }
+        self.job?.returned.formUnion(replicas)
+        return replicas.map { .attach($0, to: failover.predecessor) }
     }
 
     private mutating func refused(_ refusal: ServerFailure, in group: GroupState) -> [Action] {

@@ -424,10 +424,16 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         guard link === dispatcher.link else { return }
-        if link.separatesRefusals, count > 0, ReplicaRefusal.matches(bytes) { return close(.linkLost) }
+        if link.separatesRefusals, count > 0, let reason = disconnection(inPlaceOf: bytes, from: link) { return close(reason) }
         dispatcher.repliesArrived(in: link.context, for: owner)
         pass(bytes, completing: count, atOnce: link.session.ledger.isEmpty, link.context)
         if isRefusedAsStranger(in: bytes) { close(.protocolError, .lingering) }
+    }
+
+    /// Returns nil unless `reply` is a ``WriteRefusal`` that ends the connection.
+    @inline(never) private func disconnection(inPlaceOf reply: UnsafeRawBufferPointer, from link: SharedLink) -> CloseReason? {
+        guard let refusal = WriteRefusal(reply: reply) else { return nil }
+        return disconnectionInPlaceOfError(awaitsData: refusal == .cutOff && link.isDedicated && session.unsharedKind.mayAwaitData)
     }
 
     /// Returns whether Redis has refused a request as too long for a client without a login. Redis then closes the connection.

@@ -78,7 +78,7 @@ package struct HoldPolicy: ~Copyable, Sendable {
     private static let confirmationLimitMilliseconds = 3000
 
     /// Nil if no majority of the sentinels is required. Otherwise, how long its last confirmation is valid.
-    private let leaseMilliseconds: Int?
+    private var leaseMilliseconds: Int?
     private var master = Master.none
     private var isLeaseValid = true
     private var promotion = Promotion.none
@@ -97,6 +97,13 @@ package struct HoldPolicy: ~Copyable, Sendable {
     /// - Parameter leaseMilliseconds: nil if the master is used without a majority of the sentinels. Otherwise, how long the last
     ///   confirmation by a majority is valid.
     package init(leaseMilliseconds: Int?) { self.leaseMilliseconds = leaseMilliseconds }
+
+    /// Takes the lease of a reload. ``agreementChanged(_:_:now:)`` must follow at once.
+    package mutating func leaseWasSet(to milliseconds: Int?) -> [Action] {
+        guard exchange(&leaseMilliseconds, with: milliseconds) != milliseconds, master != .none else { return [] }
+        isLeaseValid = isLeaseValid || milliseconds == nil
+        return [refusal.map(Action.close) ?? .open]
+    }
 
     // MARK: The agreement
 

@@ -66,6 +66,13 @@ package struct PromotionProspects: Sendable {
     /// Whether a sentinel is still at work on a failover.
     package var isFailoverUnderWay: Bool { reports.values.contains { $0.report.isFailingOver } }
 
+    /// Returns the former master that the leader of the failover to `master` still monitors, and the replicas whose copies it awaits.
+    package func unfinishedFailover(to master: Endpoint) -> (predecessor: Endpoint, awaited: [Endpoint])? {
+        let leader = members.map(\.report).first { $0.isFailingOver && $0.claim?.endpoint == master && $0.monitored != master }
+        guard let leader, let predecessor = leader.monitored else { return nil }
+        return (predecessor, leader.replicas.filter { $0.flags.contains("reconf_inprog") }.map(\.endpoint))
+    }
+
     /// The strictest `parallel-syncs`, and the longest `failover-timeout`.
     package var parallelSyncs: Int { members.map(\.report.parallelSyncs).min() ?? 1 }
     package var failoverTimeoutMilliseconds: Int { members.map(\.report.failoverTimeoutMilliseconds).max() ?? 0 }

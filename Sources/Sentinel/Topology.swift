@@ -57,6 +57,8 @@ package struct Topology: Sendable, Equatable {
     /// How long commands wait for a master where that is longer than the default, in milliseconds; nil where it is not.
     package var holdMilliseconds: Int?
     package var hasQuorum = false
+    /// The replicas for which writes are stopped; see ``Isolation``.
+    package var lostReplicas: [Endpoint] = []
     /// Number of known sentinels that form a majority.
     package var majority = 1
     /// After how long without an answer the sentinels take a master for dead, in milliseconds; nil if they have not said.

@@ -17,6 +17,8 @@ public struct ReplicaProgress: Sendable {
     private struct Replica {
         var report: ReplicationReport
         var coveredUntil = 0
+        /// The last ``coveredUntil`` that was known. It outlasts a failover, which makes the replica's data no older.
+        var currentAt = 0
     }
 
     /// More marks are thinned out, so that even a replica that is far behind can be placed.
@@ -71,6 +73,7 @@ public struct ReplicaProgress: Sendable {
         } else if let offset = report.offset, let mark = marks.last(where: { $0.offset <= offset }) {
             // A replica that starts again from an old copy of the data has less than before.
             replica.coveredUntil = mark.askedAt
+            replica.currentAt = mark.askedAt
         } else {
             replica.coveredUntil = 0
         }
@@ -78,7 +81,10 @@ public struct ReplicaProgress: Sendable {
     }
 
     /// Notes that the connection to a replica was lost. It may have started again, with less data than before.
-    package mutating func interrupted(_ endpoint: Endpoint) { replicas[endpoint]?.coveredUntil = 0 }
+    package mutating func interrupted(_ endpoint: Endpoint) {
+        replicas[endpoint]?.coveredUntil = 0
+        replicas[endpoint]?.currentAt = 0
+    }
 
     /// Forgets a replica that does not answer.
     package mutating func lost(_ endpoint: Endpoint) { replicas[endpoint] = nil }
@@ -90,20 +96,35 @@ public struct ReplicaProgress: Sendable {
         package let coveredUntil: Int
     }
 
+    /// How far behind its master a replica may be.
+    package enum Limit: Sendable {
+        case none
+        case bytes(Int)
+        /// With `sparesUnmeasured`, a replica counts as within the limit if it or its master tells no offset.
+        case milliseconds(Int, sparesUnmeasured: Bool = false)
+    }
+
     /// Returns the servers that can answer reads: replicas that answer and are not too far behind.
-    ///
-    /// - Parameters:
-    ///   - lagMax: how far behind a replica may be, in milliseconds; 0 for any.
-    ///   - bytesMax: the same in bytes.
-    package func usable(lagMax: Int = 0, bytesMax: Int = 0) -> [State] {
-        // Without a master, nothing new is written that a replica could lack.
-        replicas.filter { !$0.value.report.isMaster && !isStranger($0.value.report) }
+    package func usable(within limit: Limit = .none, hasMaster: Bool = true) -> [State] {
+        let followers = replicas.filter { !$0.value.report.isMaster && !isStranger($0.value.report) }
             // Before its first copy of the master's data, a replica has none of it.
             .filter { $0.value.report.hasFollowed || $0.value.report.historyID == historyID }
-            .filter { bytesMax == 0 || !$0.value.report.isConnected || isWithin(bytesMax, $0.value.report) }
-            .map { State(endpoint: $0.key, isConnected: $0.value.report.isConnected, coveredUntil: $0.value.coveredUntil) }
-            .filter { lagMax == 0 || !$0.isConnected || lineage.isEmpty || !marks.isEmpty && newest - $0.coveredUntil <= lagMax }
+        let near = followers.filter { isWithin(limit, $0.value) }
+        // Without a master, nothing new is written that a replica could lack.
+        let usable = near.isEmpty && !hasMaster ? followers.filter { !$0.value.report.isConnected } : near
+        return usable.map { State(endpoint: $0.key, isConnected: $0.value.report.isConnected, coveredUntil: $0.value.coveredUntil) }
             .sorted { "\($0.endpoint)" < "\($1.endpoint)" }
+    }
+
+    private func isWithin(_ limit: Limit, _ replica: Replica) -> Bool {
+        switch limit {
+        case .none: return true
+        case .bytes(let most): return !replica.report.isConnected || isWithin(most, replica.report)
+        case .milliseconds(let most, let sparesUnmeasured):
+            guard !lineage.isEmpty else { return true }
+            guard !marks.isEmpty, replica.report.offset != nil else { return sparesUnmeasured }
+            return replica.currentAt > 0 && newest - replica.currentAt <= most
+        }
     }
 
     private func isWithin(_ bytes: Int, _ report: ReplicationReport) -> Bool {

@@ -79,6 +79,8 @@ package struct Settings: Sendable, Equatable {
 
     /// What to do while most sentinels are unreachable.
     package enum QuorumLoss: String, Sendable {
+        /// Stop writes if the master has lost touch with a replica that could be promoted.
+        case protect
         case serve
         case refuse
     }

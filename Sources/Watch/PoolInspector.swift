@@ -95,7 +95,6 @@ package struct PoolInspector {
         evidence.isOnlyMirror = routes.contains { $0.mirrors.contains { $0.pool == pool.name } } && !routes.contains { $0.pool == pool.name }
         evidence.hasStandaloneRoute = pool.context.settings.hasStandaloneRoute(to: pool.settings)
         evidence.nowSeconds = MonotonicClock.wallMilliseconds() / 1000
-        evidence.refusesWithoutMajority = pool.context.refusesWithoutMajority
         evidence.machines = machines(of: pool)
         evidence.idleSentinels = pool.sentinels?.idlers(beside: pool.settings.masterName) ?? []
         if evidence.outage == nil { Self.noteStraySentinels(in: &evidence.topology) }

@@ -94,7 +94,7 @@ struct AllowRestoreCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "allow-restore", abstract: "Let the master come back with older data, to restore a backup.",
         discussion: """
-            With confirmed writes or failover.empty_master: replace, a master that lacks writes is replaced by a replica. Run this command at \
+            A master that comes back with older data is replaced by a replica (failover.empty_master). Run this command at \
             one instance before you stop the master. The permission applies to all instances. It ends after an hour, or when the replicas \
             have copied the backup.
             """)

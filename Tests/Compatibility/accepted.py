@@ -35,7 +35,19 @@ def _claim_templates(size: str, *, labelled: bool, fast: bool) -> str:
     return json.dumps([{"metadata": metadata, "spec": spec}], sort_keys=True)
 
 
-IN_THE_PROGRAM: list[Accepted | Undocumented] = []
+IN_THE_PROGRAM: list[Accepted | Undocumented] = [
+    Accepted(
+        "v0.9.0",
+        "`failover.empty_master: serve` keeps the former behaviour.",
+        [Change("settings", "failover.empty_master", "serve", "replace")],
+    ),
+    Accepted(
+        "v0.9.0",
+        "set `sentinel.on_quorum_loss: serve`, which keeps the former behaviour.",
+        [Change("settings", "sentinel.on_quorum_loss", "serve", "protect")],
+    ),
+    Accepted("v0.9.0", "`redis.read_max_lag: 0` keeps the former behaviour.", [Change("settings", "redis.read_max_lag", "0", "10s")]),
+]
 
 IN_THE_CONFIGURATIONS: list[Accepted] = []
 

@@ -15,9 +15,9 @@ import Testing
     }
 
     @Test(
-        "a leader alone can do without the rights that replace an empty master",
-        arguments: [("{leader: mastergate}", true), ("{leader: mastergate, empty_master: replace}", false)])
-    func rightsOfLeader(failover: String, isOptional: Bool) throws {
+        "the rights that replace an empty master are needed only where that is asked for",
+        arguments: [("{hold: 20s}", true), ("{empty_master: replace}", false)])
+    func rightsOfReplacement(failover: String, isOptional: Bool) throws {
         let settings = try Scene(.cluster, settings: "failover: \(failover)").settings
         let pauses = RequiredRights(settings.pools[0], in: settings).watch.filter { $0.command == "client|pause" }
         #expect(pauses.map(\.isOptional) == [isOptional])
@@ -79,7 +79,8 @@ import Testing
         scene.testify(hello: .error("NOAUTH Authentication required."))
         scene.master.demandsPassword = true
         scene.changeReplicas { $0.demandsPassword = true }
-        #expect(scene.findings.map(\.problem) == ["the servers are not checked: Redis wants a password, and redis.password is not set"])
+        let risk = "without a login, failover.empty_master, sentinel.on_quorum_loss cannot protect your data"
+        #expect(scene.findings.map(\.problem) == ["the servers are not checked: Redis wants a password, and redis.password is not set; \(risk)"])
     }
 
     @Test("dead replicas lead the refused writes, whose way out comes last") func deadReplicas() throws {

@@ -241,13 +241,17 @@ struct Fault: Sendable, CustomTestStringConvertible {
             stray.isContradicting = true
             $0.pool.topology.sentinels = [stray]
         },
+        Fault(.machineLoss, .warning, "sentinel.on_quorum_loss: serve") {
+            $0.place([["master", "s1"], ["replica1", "s2", "s3"], ["replica2"]])
+        },
+        Fault(.writesStalled, .critical, "sentinel.on_quorum_loss: serve") { $0.pool.topology.lostReplicas = [.init(host: "replica1", port: 6379)] },
         Fault(.fewVoters, .notice, "Run three sentinels") {
             $0.changeReports { $0.peers.removeLast() }
-            $0.place([["master"], ["replica1", "s1"], ["replica2", "s2", "s3"]])
+            $0.place([["master"], ["replica1", "s1"], ["replica2", "s2"], ["s3"]])
         },
         Fault(.fewVoters, .notice, "`SENTINEL SET mymaster quorum 2`") {
             $0.changeReports { $0.quorum = 3 }
-            $0.place([["master"], ["replica1", "s1"], ["replica2", "s2", "s3"]])
+            $0.place([["master"], ["replica1", "s1"], ["replica2", "s2"], ["s3"]])
         },
         Fault(.noReplica, .warning, "Do not start an empty replica") {
             $0.killMaster()

@@ -43,8 +43,8 @@ import Testing
         scene.replicas[0].vitals?.hasExpiringKeys = true
         scene.replicas[0].vitals?.memoryBytesMax = 999
         scene.replicas[0].access?.users?["shop"] = RedisUser(rules: ["on", "#1", "#2", "~*", "+@all"])
-        // The master outlives this machine, and the others outlive the master's.
-        scene.place([["master", "s1"], ["replica1", "s2", "s3"], ["replica2"]])
+        // The master outlives this machine, whose replica cannot be promoted, and the others outlive the master's.
+        scene.place([["master", "s1"], ["replica1"], ["replica2", "s2", "s3"]])
         #expect(scene.findings == [])
     }
 

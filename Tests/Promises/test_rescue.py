@@ -1,4 +1,4 @@
-"""A master that lacks confirmed writes is not served while another server has them."""
+"""A master that lacks writes is not served while another server has them, and one that is cut off gets none."""
 
 import json
 import os
@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import time
 
-from clients import RESP2
+from clients import CLOSED, RESP2, is_error
 from groups import Group, await_in_step, concerns
 from matrix import expect, expect_equal, needs_version, promise
 from processes import HOST, PATIENCE, eventually, wait_until
@@ -41,6 +41,61 @@ def findings(gate):
 def allow_restore(cell, gate, *flags):
     command = [cell.scene.program, "allow-restore", "--admin", f"{HOST}:{gate.admin_port}", *flags]
     subprocess.run(command, capture_output=True, timeout=PATIENCE, check=True)
+
+
+def default_gate(cell, group, settings=None):
+    gate = cell.own_gate({"upstream": [], "sentinel.addresses": [sentinel.address for sentinel in group.sentinels]} | (settings or {}))
+    gate.await_ready()
+    return gate
+
+
+@promise(RESCUE, [RESP2], where=once)
+@version_dependent
+def test_master_that_restarts_empty_is_replaced_by_default(cell):
+    with Group(cell) as group:
+        group.master.direct.must("INCR", "count")
+        wait_until(lambda: all(replica.direct.call("GET", "count") for replica in group.replicas), "the replicas have the write")
+        client = cell.connect(default_gate(cell, group))
+        (group.master.folder / "dump.rdb").unlink(missing_ok=True)
+        restart(group.master)
+        expect_equal([client.call("GET", "count"), group.epoch()], ["1", 1], "the value, and the number of failovers")
+
+
+@promise(RESCUE, [RESP2], where=once, mistake=["address", "name"])
+def test_reload_to_sentinels_that_name_no_master_is_refused(cell, mistake):
+    with Group(cell) as group:
+        gate = default_gate(cell, group)
+        changes = {"address": {"sentinel.addresses": [f"{HOST}:{cell.home.workspace.port()}"]}, "name": {"sentinel.master_names": ["mistyped"]}}
+        gate.rewrite(changes[mistake])
+        reply = gate.command("RELOAD")
+        expect(is_error(reply) and "no sentinel in sentinel.addresses answers" in reply.text, f"the reload: {reply}")
+        expect_equal(cell.connect(gate).call("INCR", "count"), 1, "INCR")
+
+
+@promise(RESCUE, where=once)
+@version_dependent
+def test_master_that_is_cut_off_answers_reads_and_takes_no_write(cell):
+    with Group(cell) as group:
+        gate = default_gate(cell, group, {"failover.hold": "1s", "sentinel.silence_timeout": None})
+        client, pinned = cell.connect(gate), cell.connect(gate, protocol=RESP2)
+        client.must("SET", "key", "before")
+        pinned.must("CLIENT", "TRACKING", "on")
+        group.replicas[0].process.freeze()
+        for sentinel in group.sentinels[1:]:
+            sentinel.kill()
+        wait_until(lambda: "writes-stalled" in findings(gate), "the master counts as cut off")
+        gate.catch_up()
+        script = ["EVAL", "return redis.call('SET', KEYS[1], 'lost')", 1, "key"]
+        for command in (["SET", "key", "lost"], ["SET", "key", "x" * (3 << 20)], script):
+            reply = client.call(*command)
+            expect(is_error(reply) and "sentinel.on_quorum_loss: serve" in reply.text, f"{command[0]}: {reply}")
+        expect("NOMASTER" in str(client.transaction(["SET", "key", "lost"])), "the transaction is not refused")
+        expect(is_error(pinned.call("SET", "key", "lost"), "NOMASTER"), "a client with a link of its own is not refused")
+        expect_equal(cell.connect(gate, protocol=RESP2).call("BLPOP", "jobs", 0), CLOSED, "a worker")
+        expect_equal([client.call("GET", "key"), pinned.call("GET", "key")], ["before", "before"], "the reads")
+        gate.rewrite({"sentinel.on_quorum_loss": "serve"})
+        gate.command("RELOAD")
+        expect_equal([client.call("INCR", "count"), pinned.call("INCR", "count")], [1, 2], "the writes after the reload")
 
 
 @promise(RESCUE, [RESP2], where=once, start=["old snapshot", "slow loading"])

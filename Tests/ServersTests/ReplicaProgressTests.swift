@@ -50,7 +50,7 @@ import Testing
     @Test("a replica has what was written before the master was asked for an offset that it has reached")
     func coverage() throws {
         var progress = ReplicaProgress()
-        let covered = { (progress: ReplicaProgress) in progress.usable(lagMax: 0).map(\.coveredUntil) }
+        let covered = { (progress: ReplicaProgress) in progress.usable().map(\.coveredUntil) }
         progress.masterAnswered(try #require(master(5000)), askedAt: 100)
         progress.masterAnswered(try #require(master(7000)), askedAt: 200)
         progress.replicaAnswered(one, try #require(replica(4999)))
@@ -73,17 +73,18 @@ import Testing
         var progress = ReplicaProgress()
         for time in 1...40 { progress.masterAnswered(try #require(master(time * 100)), askedAt: time * 100) }
         progress.replicaAnswered(one, try #require(replica(3000)))
-        #expect(progress.usable(lagMax: 1000).map(\.coveredUntil) == [3000])
-        #expect(progress.usable(lagMax: 999).isEmpty)
-        #expect(progress.usable(bytesMax: 1).isEmpty)
-        #expect(progress.usable(bytesMax: 1 << 20).count == 1)
+        #expect(progress.usable(within: .milliseconds(1000)).map(\.coveredUntil) == [3000])
+        #expect(progress.usable(within: .milliseconds(999)).isEmpty)
+        #expect(progress.usable(within: .bytes(1)).isEmpty)
+        #expect(progress.usable(within: .bytes(1 << 20)).count == 1)
         progress.replicaAnswered(one, try #require(replica(3000, link: "down")))
-        #expect(progress.usable(lagMax: 999).map(\.isConnected) == [false])
+        #expect(progress.usable(within: .milliseconds(999)).isEmpty, "a replica that is cut off ages like any other")
+        #expect(progress.usable(within: .milliseconds(999), hasMaster: false).map(\.isConnected) == [false])
         progress.replicaAnswered(one, try #require(master(3000)))
-        #expect(progress.usable(lagMax: 0).isEmpty)
+        #expect(progress.usable().isEmpty)
         progress.replicaAnswered(one, try #require(replica(3000)))
         progress.lost(one)
-        #expect(progress.usable(lagMax: 0).isEmpty)
+        #expect(progress.usable().isEmpty)
     }
 
     @Test("a replica that is far behind can be placed however often the master was asked since")
@@ -91,7 +92,7 @@ import Testing
         var progress = ReplicaProgress()
         for time in 1...100_000 { progress.masterAnswered(try #require(master(time)), askedAt: time) }
         progress.replicaAnswered(one, try #require(replica(60_000)))
-        let covered = try #require(progress.usable(lagMax: 0).first?.coveredUntil)
+        let covered = try #require(progress.usable().first?.coveredUntil)
         #expect(covered > 0 && covered <= 60_000)
     }
 
@@ -100,7 +101,8 @@ import Testing
         progress.masterAnswered(try #require(replicationReport("role:master\r\nmaster_replid:a\r\n")), askedAt: 100)
         progress.replicaAnswered(one, try #require(replica(50)))
         #expect(progress.usable().map(\.coveredUntil) == [0])
-        #expect(progress.usable(lagMax: 1000).isEmpty && progress.usable(bytesMax: 1000).isEmpty)
+        #expect(progress.usable(within: .milliseconds(1000)).isEmpty && progress.usable(within: .bytes(1000)).isEmpty)
+        #expect(progress.usable(within: .milliseconds(1000, sparesUnmeasured: true)).count == 1)
     }
 }
 

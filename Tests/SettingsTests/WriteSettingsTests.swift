@@ -14,8 +14,8 @@ import Testing
     }
 
     @Test(
-        "a leader replaces an empty master, unless the setting says otherwise",
-        arguments: [("mastergate", nil, true), ("mastergate", "serve", false), ("redis", nil, false)] as [(String, String?, Bool)])
+        "an empty master is replaced, unless the setting says otherwise",
+        arguments: [("mastergate", nil, true), ("mastergate", "serve", false), ("redis", nil, true)] as [(String, String?, Bool)])
     func emptyMaster(leader: String, choice: String?, isReplaced: Bool) throws {
         let flags = [("sentinel", "h:1"), ("failover-leader", leader)] + (choice.map { [("failover-empty-master", $0)] } ?? [])
         #expect(try SettingsFixture(flags: flags).load().settings.redis.replacesEmptyMaster == isReplaced)

@@ -24,7 +24,7 @@ import Testing
         [false, true])
     func restoration(setting: String, isAllowed: Bool) throws {
         try World.run { world in
-            world.flags[setting] = setting == "failover-leader" ? "mastergate" : "replace"
+            world.flags[setting] = setting == "failover-leader" ? "mastergate" : nil
             for server in world.servers { server.servesStaleData = false }
             let master = world.servers[0]
             master.data.lists["kept"] = ["value"]

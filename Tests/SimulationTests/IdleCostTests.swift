@@ -134,6 +134,20 @@ import Testing
         }
     }
 
+    @Test("the default protections ask an idle master nothing more", arguments: [false, true]) func protections(servesStaleData: Bool) throws {
+        let counts = try [[:], ["failover-empty-master": "serve", "sentinel-on-quorum-loss": "serve"]].map { flags in
+            try World.run { world in
+                for server in world.servers { server.servesStaleData = servesStaleData }
+                _ = try world.startProxy(flags)
+                world.timeline.run(for: 12_000)
+                return commands(at: world.servers.prefix(1)) { world.timeline.run(for: 25_000) }
+            }
+        }
+        #expect(Set(counts[0].keys) == Set(counts[1].keys) && counts[0]["CONFIG"] == counts[1]["CONFIG"], "\(counts)")
+        // The intervals are jittered.
+        #expect(counts[0].values.reduce(0, +) <= counts[1].values.reduce(0, +) + 3, "\(counts)")
+    }
+
     @Test("a start lists no clients, and the signs of a shutdown need two sections of INFO") func master() throws {
         try World.run { world in
             _ = try world.startProxy(["failover-leader": "mastergate"])

@@ -89,7 +89,7 @@ private struct ReadWorld {
     }
 
     private mutating func read() {
-        let states = progress.usable(lagMax: 0).compactMap { state in
+        let states = progress.usable().compactMap { state in
             replicas.indices.first { endpoint($0) == state.endpoint }.map {
                 ReadServers.Replica(node: $0, isConnected: state.isConnected, coveredUntil: state.coveredUntil)
             }

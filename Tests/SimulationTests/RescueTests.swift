@@ -1,3 +1,4 @@
+import Bytes
 import RESP
 import TestSupport
 import Testing
@@ -92,6 +93,122 @@ import Testing
     func ledRescue(fault: Fault) throws {
         let problem = try play(seed: 2, isLed: true) { inflict(fault, on: $0) }
         #expect(problem == nil)
+    }
+
+    enum Return: CaseIterable { case atOnce, afterRestart, withoutThirdServer }
+
+    @Test("a former master to which the sentinels return is replaced within the hold", arguments: Return.allCases, [false, true])
+    func quickReturn(way: Return, hasAppendOnlyFile: Bool) throws {
+        let problem = try play(seed: 3) { world in
+            let (first, third, timeline) = (world.servers[0], world.servers[2], world.timeline)
+            third.priority = 200
+            for server in world.servers { server.hasAppendOnlyFile = hasAppendOnlyFile }
+            for sentinel in world.sentinels { sentinel.failoverTimeoutMilliseconds = 180_000 }
+            world.sentinels[0].forceFailover()
+            timeline.run(for: 2000)
+            if way == .afterRestart { first.restart(from: first.data) }
+            if way == .withoutThirdServer { third.crash() }
+            timeline.run(for: 500)
+            world.sentinels[1].forceFailover(preferring: first.endpoint)
+            timeline.after(3000) { if !third.process.isAlive { third.restart(from: third.data) } }
+            timeline.run(for: 1000)
+            return 3
+        }
+        #expect(problem == nil)
+    }
+
+    @Test("a reload to other sentinels of the same master keeps the guard", arguments: [false, true]) func respelledSentinels(isDuringRescue: Bool)
+        throws
+    {
+        let problem = try play(seed: 3) { world in
+            let (first, timeline) = (world.servers[0], world.timeline)
+            func reload(to sentinel: Int) {
+                world.flags["sentinel"] = world.sentinels[sentinel].host.names[0]
+                world.proxies[0].operate { $0.reloads.demand() }
+                timeline.run(for: 300)
+            }
+            for server in world.servers { server.hasAppendOnlyFile = true }
+            reload(to: 0)
+            world.sentinels[0].forceFailover()
+            timeline.run(for: 700)
+            if !isDuringRescue { reload(to: 1) }
+            world.sentinels[1].forceFailover(preferring: first.endpoint)
+            timeline.run(for: 400)
+            if isDuringRescue { reload(to: 1) }
+            return 3
+        }
+        #expect(problem == nil)
+    }
+
+    @Test("a write that the next master lacks is not sent again to a server that has it", arguments: ["replace", "serve"])
+    func writeOfTwoFailovers(emptyMaster: String) throws {
+        try World.run { world in
+            let (first, timeline) = (world.servers[0], world.timeline)
+            world.flags["writes-confirm"] = "replicas"
+            world.flags["failover-empty-master"] = emptyMaster
+            first.hasAppendOnlyFile = true
+            let scene = try Scene(world)
+            for replica in world.servers.dropFirst() { replica.lagMilliseconds = 60_000 }
+            let value = scene.client.write()
+            timeline.run(for: 10)
+            scene.proxy.operate { $0.pauseAllProcesses(nil) { _ in } }
+            world.sentinels[0].forceFailover()
+            timeline.run(for: 300)
+            for replica in world.servers.dropFirst() { replica.lagMilliseconds = 1 }
+            timeline.run(for: 2000)
+            world.sentinels[1].forceFailover(preferring: first.endpoint)
+            timeline.run(for: 500)
+            scene.proxy.operate { $0.resume(nil) { _ in } }
+            timeline.run(for: 12_000)
+            #expect(scene.client.unansweredCount == 0 && world.rightMaster?.count(of: value) == 1, "\(world.lastEvents)")
+        }
+    }
+
+    enum Loss: CaseIterable { case all, lastWrites, snapshotOfOtherHistory, allAtNewAddress }
+
+    @Test("with default settings, a master that restarts without writes is replaced", arguments: Loss.allCases) func byDefault(loss: Loss) throws {
+        try World.run { world in
+            let master = world.servers[0]
+            for sentinel in world.sentinels { sentinel.announcesNames = true }
+            for server in world.servers { server.fullSyncMilliseconds = 5000 }
+            let scene = try Scene(world)
+            var snapshot = master.data
+            try #require(scene.write(within: 10) === master)
+            world.timeline.run(for: 600)
+            if loss == .snapshotOfOtherHistory { snapshot.historyID = "" }
+            master.crash()
+            if loss == .allAtNewAddress { master.host.addresses = IPAddress("10.0.7.1").map { [$0] } ?? [] }
+            master.restart(from: [.all, .allAtNewAddress].contains(loss) ? nil : snapshot)
+            world.timeline.run(for: 12_000)
+            #expect(world.rightMaster !== master && world.rightMaster?.data.lists["list"] == scene.client.acknowledged, "\(world.lastEvents)")
+        }
+    }
+
+    @Test("a new link does not write to a master whose restart the watch has not noticed", arguments: [false, true])
+    func unseenRestart(isRoleForbidden: Bool) throws {
+        try World.run { world in
+            let master = world.servers[0]
+            for server in world.servers { server.fullSyncMilliseconds = 5000 }
+            master.forbidden = isRoleForbidden ? ["ROLE"] : []
+            let scene = try Scene(world)
+            for connection in master.openConnections where connection.isOfWatch { connection.end.fallSilent() }
+            master.restart()
+            world.timeline.run(for: 10)
+            #expect(scene.write(within: 8000) !== master)
+            #expect(world.rightMaster?.data.lists["list"] == scene.client.acknowledged && scene.client.acknowledged.count == 2)
+        }
+    }
+
+    @Test("a reload to sentinels that do not answer is refused, and the watch stays") func deadSentinels() throws {
+        try World.run { world in
+            let scene = try Scene(world)
+            var outcome: Reload.Outcome?
+            world.flags["sentinel"] = "redis0:1,10.9.0.1:26379"
+            scene.proxy.operate { $0.reloads.demand { outcome = $0 } }
+            world.timeline.run(for: 3500)
+            #expect(outcome?.isRefused == true && outcome?.problems.first?.contains("sentinel.addresses") == true)
+            #expect(scene.write(within: 10) === world.servers[0])
+        }
     }
 
     @Test("a watch that begins while a stale master loads has it replaced", arguments: LateWatch.allCases, [false, true])

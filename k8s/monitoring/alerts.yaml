@@ -62,7 +62,7 @@ spec:
           annotations:
             summary: "{{ $labels.instance }} finds no quorum or majority among the sentinels of {{ $labels.name }}"
             description: >-
-              The last confirmed master is served on (sentinel.on_quorum_loss), but a failover would not happen, or go unnoticed there.
+              A failover would not happen, or go unnoticed there. Writes stop if the master loses a replica too (sentinel.on_quorum_loss).
         - alert: MastergateCommandsFail
           expr: max(mastergate_findings{severity="critical", id!~"not-serving|slots-unserved"}) by (namespace, job, name, id) > 0
           for: 1m

@@ -192,7 +192,7 @@ final class GatheredAnswer {
     private var clientReplies: [[UInt8]] { replies.all.enumerated().map { $1.isEmpty ? $1 : rewrites[$0]?.applied(to: $1) ?? $1 } }
 
     /// Errors by which a server would have refused to queue a command. Any other is one of the results of a transaction.
-    private static let refusals = ["-OOM ", "-NOPERM ", "-NOAUTH ", "-NOREPLICAS ", "-MISCONF ", "-BUSY "]
+    private static let refusals = ["-OOM ", "-NOPERM ", "-NOAUTH ", "-NOREPLICAS ", "-NOMASTER the master is cut off", "-MISCONF ", "-BUSY "]
 
     private var results: [UInt8] {
         let parts = 0..<replies.count

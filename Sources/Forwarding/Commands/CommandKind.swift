@@ -303,7 +303,9 @@ public final class CommandKinds {
     }
 
     /// Returns whether any of the whole `requests` may change data. The last one may be incomplete, and counts as a write then.
-    public func mayWrite(_ requests: Span<UInt8>) -> Bool {
+    ///
+    /// - Parameter countsExec: whether writes may have been queued before `requests`.
+    public func mayWrite(_ requests: Span<UInt8>, countsExec: Bool = false) -> Bool {
         var start = 0
         while start < requests.count {
             let rest = requests.extracting(start..<requests.count)
@@ -311,6 +313,7 @@ public final class CommandKinds {
             let (name, second) = (rest.extracting(frame.name), rest.extracting(frame.second))
             guard let place = table.place(of: name, second: second) else { return true }
             if table[place].flags.contains(.write) || kinds[place].callsScript && !table[place].isReadOnly { return true }
+            if countsExec, kinds[place] == .exec { return true }
             start += frame.byteCount
         }
         return false

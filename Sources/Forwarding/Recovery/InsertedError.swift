@@ -8,8 +8,8 @@ public enum InsertedError {
     /// Returns whether the whole reply `error` is one of them.
     ///
     /// - Parameter isOfScript: whether it answers a script, which can return any words.
-    public static func matches(_ error: UnsafeRawBufferPointer, isOfScript: Bool, confirmsWrites: @autoclosure () -> Bool) -> Bool {
-        if ReplicaRefusal.matches(error) { return confirmsWrites() }
+    public static func matches(_ error: UnsafeRawBufferPointer, isOfScript: Bool, mayRefuseWrites: @autoclosure () -> Bool) -> Bool {
+        if WriteRefusal(reply: error) != nil { return mayRefuseWrites() }
         return !isOfScript && (error.elementsEqual(ReplicaWait.lostReply) || error.bindMemory(to: UInt8.self).span.begins(with: partlyRefused))
     }
 }

@@ -213,6 +213,13 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     public static let noReplica = GatewayAnswer(
         status: 503, message: "NOREPLICAS no replica is in step with the master (writes.without_replica); the command was not run",
         fields: "Retry-After: 1\r\n")
+    public static let masterIsCutOff = GatewayAnswer(
+        status: 503,
+        message: """
+            NOMASTER the master is cut off from a replica and from most sentinels, which may replace it \
+            (if they are dead, set sentinel.on_quorum_loss: serve and reload); the command was not run
+            """,
+        fields: "Retry-After: 1\r\n")
     /// 413: the response to a batch has reached its size limit.
     static let batchTooLarge = GatewayAnswer(status: 413, message: "the answer is larger than http.max_reply allows; the command was not run")
     /// 503: all clients together hold as much memory as allowed. Nothing was sent to Redis.

@@ -258,6 +258,8 @@ extension ControlPlane: WatchEvents {
         for worker in workerMailboxes { worker.post { $0.clusterChanged(pool: pool, map) } }
     }
 
+    func masterReached(_ offset: UInt64, ofPool pool: Int) { if censuses.indices.contains(pool) { censuses[pool].masterReached(offset) } }
+
     func tell(loop: Int?, _ answer: ConfirmationAnswer, ofPool pool: Int) {
         for (index, worker) in workerMailboxes.enumerated() where loop ?? index == index { worker.post { $0.answered(answer, pool: pool) } }
     }
@@ -330,6 +332,15 @@ struct ControlDoor: ControlEvents {
             guard !control.pools.all[pool].isGone else { return }
             control.pools.all[pool].masterDoubted("the server answered like a replica")
             control.moves.ask()
+        }
+    }
+
+    func loop(_ loop: Int, suspectsRestartOf pool: Int, doubtCount: Int) {
+        mailbox.post { control in
+            let context: WatchContext = control.pools.all[pool].context
+            context.routes.loopDoubted(loop, count: doubtCount)
+            context.replication.restartWasSuspected()
+            context.routes.resume(after: .restart)
         }
     }
 

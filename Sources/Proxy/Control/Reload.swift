@@ -6,8 +6,8 @@ import Watch
 
 /// One change of the configuration. It is applied as a whole or not at all.
 ///
-///     read ──▶ pools that lose their links are held ──▶ their servers have answered ──▶ former processes have it ──▶ applied ──▶ every loop has it
-///       └──▶ refused
+///     read ──▶ new sentinels answer ──▶ pools that lose their links are held, and answered ──▶ former processes have it ──▶ applied on every loop
+///       └───────────┴──▶ refused
 ///
 /// The former settings and watches stay in force during the wait, because confirmed writes need their watch to be answered.
 final class Reload {
@@ -45,7 +45,9 @@ final class Reload {
             guard !tls.lacksTLS(of: candidate.loaded.settings) else { return refuse(problems) }
             // The files that were read before need not fit other servers.
             guard problems.isEmpty || control.pools.losingLinks(by: candidate.loaded.settings).isEmpty else { return refuse(problems) }
-            checkOtherProcesses(for: candidate)
+            control.pools.trySeeds(of: candidate.loaded.settings, tls) { [self] refusals in
+                if refusals.isEmpty { checkOtherProcesses(for: candidate) } else { refuse(refusals) }
+            }
         } catch {
             refuse(error.reasons)
         }

@@ -11,6 +11,8 @@ protocol ControlEvents: Sendable {
     func loop(_ loop: Int, sleptFor milliseconds: Int, doubts: [Int])
     /// The loop received a reply that no usable master gives, and stopped sending to this one. It has done so `count` times.
     func loop(_ loop: Int, doubtedMasterOf pool: Int, count: Int)
+    /// The same because a new link seems to have reached a master that has restarted.
+    func loop(_ loop: Int, suspectsRestartOf pool: Int, doubtCount: Int)
     func loop(_ loop: Int, asks request: ConfirmationRequest, aboutMasterOf pool: Int)
     /// The loop has no client, no link and no timer. Its counters stay as they are until it wakes.
     func loop(_ loop: Int, isDormantWith counters: LoopCounters)

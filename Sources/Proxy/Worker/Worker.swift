@@ -480,6 +480,12 @@ extension Worker: LoopEvents {
         control.loop(context.index, doubtedMasterOf: pool.index, count: doubtCounts[pool.index])
     }
 
+    func suspectedRestart(of pool: UpstreamPool) {
+        doubtCounts[pool.index] += 1
+        suspend(pool: pool.index, .restart)
+        control.loop(context.index, suspectsRestartOf: pool.index, doubtCount: doubtCounts[pool.index])
+    }
+
     func ask(_ request: ConfirmationRequest, about pool: UpstreamPool) { control.loop(context.index, asks: request, aboutMasterOf: pool.index) }
 
     func linkFailed(_ pool: UpstreamPool) { control.linkFailed(toMasterOf: pool.index) }

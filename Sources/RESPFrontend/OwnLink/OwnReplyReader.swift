@@ -172,8 +172,10 @@ struct OwnReplyReader {
             link.spend()
         }
         context.traffic.sawError(error, for: client.owner)
-        let isInserted = error.withUnsafeBytes { InsertedError.matches($0, isOfScript: isOfScript, confirmsWrites: link.confirmsWrites) }
-        return isInserted ? client.disconnectionInPlaceOfError(awaitsData: false).map(Interruption.closes) : nil
+        let isInserted = error.withUnsafeBytes { InsertedError.matches($0, isOfScript: isOfScript, mayRefuseWrites: link.mayRefuseWrites) }
+        guard isInserted else { return nil }
+        let lacksMaster: Bool = error.withUnsafeBytes { WriteRefusal(reply: $0) == .cutOff }
+        return client.disconnectionInPlaceOfError(awaitsData: lacksMaster && pin.nextKind?.mayAwaitData == true).map(Interruption.closes)
     }
 
     /// Returns whether the server's own `error` says that it ran nothing because it is not a usable master.

@@ -27,8 +27,8 @@ extension SettingKey {
     package static let sentinelPassword = SettingKey(
         "sentinel.password", .secret, default: "", isReloadable: true, "The password for logging in to the sentinels")
     package static let sentinelOnQuorumLoss = SettingKey(
-        "sentinel.on_quorum_loss", .choice(["serve", "refuse"]), default: "serve", isReloadable: true,
-        "While most sentinels are out of reach: serve the last known master, or refuse all commands")
+        "sentinel.on_quorum_loss", .choice(["protect", "serve", "refuse"]), default: "protect", isReloadable: true,
+        "While most sentinels are out of reach: protect stops writes if the master has lost a replica too, serve stops nothing, refuse all commands")
     package static let sentinelLease = SettingKey(
         "sentinel.lease", .duration(100...3_600_000), default: "2s", isReloadable: true,
         "With on_quorum_loss refuse: how long commands are still served after a majority of the sentinels last answered")

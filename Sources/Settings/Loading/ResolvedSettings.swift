@@ -156,7 +156,9 @@ package struct ResolvedSettings: Sendable {
     func hasImplicitDefault(_ key: SettingKey) -> Bool {
         guard !isSet(key) else { return false }
         if key.path == SettingKey.httpHTTP2.path { return self[.httpDialect].text == "webdis" }
-        return [SettingKey.failoverHold, .redisTCPUserTimeout, .failoverEmptyMaster, .httpTokenRights].contains { $0.path == key.path }
+        return [SettingKey.failoverHold, .redisTCPUserTimeout, .failoverEmptyMaster, .redisReadMaxLag, .httpTokenRights].contains {
+            $0.path == key.path
+        }
     }
 
     /// Returns the secret that `key` contains or refers to; nil if there is none.

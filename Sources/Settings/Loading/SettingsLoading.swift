@@ -220,7 +220,7 @@ extension Settings.Sentinel {
             credentials: values.credentials(.sentinelUser, .sentinelPassword),
             redisCredentials: values.credentials(.sentinelRedisUser, .sentinelRedisPassword),
             tls: Settings.UpstreamTLS.sentinel(values),
-            onQuorumLoss: Settings.QuorumLoss(rawValue: values[.sentinelOnQuorumLoss].text) ?? .serve,
+            onQuorumLoss: Settings.QuorumLoss(rawValue: values[.sentinelOnQuorumLoss].text) ?? .protect,
             leaseMilliseconds: values[.sentinelLease].number,
             pollIntervalMilliseconds: values[.sentinelPollInterval].number,
             connectTimeoutMilliseconds: values[.sentinelConnectTimeout].number,
@@ -259,6 +259,7 @@ extension Settings.Redis {
             reading: Settings.Reading(
                 policy: Settings.Reading.Policy(rawValue: values[.redisReadPolicy].text) ?? .master,
                 findsOwnWrites: values[.redisReadOwnWrites].boolean, lagMax: Settings.Lag(values[.redisReadMaxLag].text) ?? .any,
+                isLagMaxDefault: !values.isSet(.redisReadMaxLag),
                 zone: values.text(.redisReadZone) ?? "", scriptsDeclareKeys: values[.redisScriptsDeclareKeys].boolean),
             writes: Settings.Writes(values), leadsFailovers: values[.failoverLeader].text == "mastergate")
     }

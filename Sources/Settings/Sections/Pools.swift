@@ -46,10 +46,13 @@ extension Settings {
         /// What stands before `.user`, `.password` and the like in the names of its settings.
         package var settingsPrefix: String { isDescribed ? "pools.\(name)" : "redis" }
 
-        /// Returns whether `other` is found and queried in the same way, apart from the credentials.
+        /// Returns whether `other` is found and queried in the same way, apart from the credentials and from what happens without a majority.
         package func isWatched(as other: Pool) -> Bool {
             var (own, others) = (sentinel, other.sentinel)
             (own.credentials, own.redisCredentials, others.credentials, others.redisCredentials) = (nil, nil, nil, nil)
+            // A new watch finds no master without a majority, which is just when these are changed.
+            own.onQuorumLoss = others.onQuorumLoss
+            own.leaseMilliseconds = others.leaseMilliseconds
             return source == other.source && isDescribed == other.isDescribed && own == others && redis.tls == other.redis.tls
                 && redis.probeIntervalMilliseconds == other.redis.probeIntervalMilliseconds
                 && redis.probeTimeoutMilliseconds == other.redis.probeTimeoutMilliseconds

@@ -41,6 +41,8 @@ extension Settings {
         package var findsOwnWrites: Bool
         /// How far a replica may be behind.
         package var lagMax: Lag
+        /// Whether nobody has asked for that limit. It then refuses no read, and spares servers whose lag cannot be measured.
+        package var isLagMaxDefault: Bool
         /// The zone or the address range whose replicas are preferred; empty for none.
         package var zone: String
         /// Whether a script that is called with keys uses no others.
@@ -63,7 +65,7 @@ extension SettingKey {
         "redis.scripts_declare_keys", .boolean, default: "false", isReloadable: true,
         "With read_own_writes: whether scripts use only the keys that they are called with; otherwise a script counts as a write to all keys")
     package static let redisReadMaxLag = SettingKey(
-        "redis.read_max_lag", .lag, default: "0", isReloadable: true,
+        "redis.read_max_lag", .lag, default: "10s", isReloadable: true,
         "How far behind the master a replica may be to answer reads: a time such as 5s, or bytes such as 1mb; 0 for no limit")
     package static let redisReadZone = SettingKey(
         "redis.read_zone", .text(.zone), default: "", isReloadable: true,

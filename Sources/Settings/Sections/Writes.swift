@@ -51,11 +51,10 @@ extension Settings {
 }
 
 extension Settings.Redis {
-    /// Whether a master is replaced that lacks writes which another server has. A leader leaves some crashes to the sentinels, and a
-    /// supervisor can restart the master before they act.
-    package var replacesEmptyMaster: Bool { writes.choosesReplacement ?? (writes.areConfirmed || leadsFailovers) }
+    /// Whether a master is replaced that lacks writes which another server has.
+    package var replacesEmptyMaster: Bool { writes.choosesReplacement ?? true }
 
-    /// Whether that is a promise, which is worth an outage or a warning. For a leader alone it is only a precaution.
+    /// Whether that is a promise, which is worth an outage or a warning. Otherwise it is a precaution.
     package var insistsOnReplacement: Bool { writes.choosesReplacement ?? writes.areConfirmed }
 }
 
@@ -71,10 +70,10 @@ extension SettingKey {
         "Whether reads wait for the replicas too, so that nobody sees a write that may still be undone")
     package static let writesReportLosses = SettingKey(
         "writes.report_losses", .boolean, default: "true", isReloadable: true,
-        "Whether writes that a failover has lost are reported; false saves the master a ROLE behind writes and up to 10 INFO a second")
+        "Whether writes that a failover has lost are reported; false saves the master a ROLE behind writes and up to 8 INFO a second")
     package static let failoverEmptyMaster = SettingKey(
-        "failover.empty_master", .choice(["serve", "replace"]), default: "serve", isReloadable: true,
-        "Whether a master that is back without its data is served or replaced by a replica; unless set, confirmed writes and a leader replace it")
+        "failover.empty_master", .choice(["serve", "replace"]), default: "replace", isReloadable: true,
+        "Whether a master that is back without its data is replaced by a replica that has them, or served")
 
     static let writeKeys = [failoverEmptyMaster, writesConfirm, writesWithoutReplica, writesHoldReads, writesReportLosses]
 }

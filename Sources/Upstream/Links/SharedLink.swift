@@ -28,7 +28,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Whether it is only for clients whose replies are not yet known to be of usual size.
     public let isForNewcomers: Bool
     private let confirmsWrites: Bool
-    /// Whether Redis clients get each reply alone, because a ``ReplicaRefusal`` ends their connections.
+    /// Whether Redis clients get each reply alone, because a ``WriteRefusal`` may end their connections.
     public let separatesRefusals: Bool
     public let pool: UpstreamPool
     public let context: LoopContext
@@ -81,7 +81,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         self.state = state
         self.role = role
         confirmsWrites = pool.settings.confirmsWrites
-        separatesRefusals = pool.settings.confirmsWrites && pool.settings.isDirect
+        separatesRefusals = pool.settings.confirmsWrites && pool.settings.isDirect || pool.isCutOff
         isForNewcomers = role.group?.isForNewcomers ?? false
         hasScripts = role.use?.isRerun ?? false
         context = pool.context

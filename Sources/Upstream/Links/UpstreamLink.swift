@@ -78,6 +78,8 @@ public final class UpstreamLink: StreamSocketDelegate {
     var trail: LinkTrail?
     /// When it was opened, in monotonic milliseconds.
     let startedAt: Int
+    /// The master's ``ServerCensus/knownOffset`` at that time.
+    let knownOffset: UInt64
     /// When its handshake, or its preparation for the next owner, began.
     private(set) var askedAt = 0
     /// When the link was last used. Set by the pool.
@@ -104,9 +106,11 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Nil unless reads at replicas must find what the link writes.
     private var writes: LinkWrites?
     private let server: RecentWrites.Server
-    /// Nil until the link has settled, and unless writes are confirmed.
+    /// Nil until the link has settled, and unless writes are confirmed or the master is cut off.
     private(set) var confirmed: ConfirmedLink?
-    public var confirmsWrites: Bool { confirmed != nil }
+    public var confirmsWrites: Bool { confirmed?.confirms ?? false }
+    /// Whether a ``WriteRefusal`` can be among its replies.
+    public var mayRefuseWrites: Bool { confirmed != nil }
     /// Whether its journal can no longer match replies with requests, and so can neither set nor hide markers.
     public var hasLostCount: Bool { confirmed?.isUncountable == true }
 
@@ -120,6 +124,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         generation = route.generation
         server = route.server
         startedAt = pool.loop.nowMilliseconds
+        knownOffset = pool.census.knownOffset
         let socket =
             pool.inMemoryTransport?(self) ?? pool.promotions.take(for: route, self)
             ?? StreamSocket(pool.loop, to: route.address, options: pool.connectOptions(serverName: route.serverName), delegate: self)
@@ -197,7 +202,18 @@ public final class UpstreamLink: StreamSocketDelegate {
         writes?.abandoned(now: MonotonicClock.nowMilliseconds())
         isOptional = false
         self.owner = owner
+        if pool.isCutOff || confirmed != nil { adaptJournal() }
         assertInvariants()
+    }
+
+    /// Without confirmed writes, a link has a journal only to keep writes from a master that is cut off. That changes between two owners.
+    @inline(never) private func adaptJournal() {
+        guard isReady, !confirmsWrites, repliesToDiscard == 0, renewal == nil else { return }
+        if pool.isCutOff {
+            confirmed = confirmed ?? ConfirmedLink(self, confirms: false, version: session.serverVersion)
+        } else if confirmed?.isIdle ?? false {
+            confirmed.take()?.stop()
+        }
     }
 
     /// Returns what gives the link this `state`; nil if that has another user.
@@ -334,7 +350,12 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     /// Holds what is to be sent until ``resumeWriting()``.
     func holdWriting() { socket?.holdWriting() }
-    func resumeWriting() { if !isWritingOver { socket?.resumeWriting() } }
+
+    /// Sends what was held. While the master is cut off, the link is recalled instead, because those bytes may be writes.
+    func resumeWriting() {
+        guard !isWritingOver, pool.hasRoute else { return }
+        if pool.isCutOff, confirmed == nil, heldBackBytes > 0 { pool.recall.add(self, endsBlocking: false) } else { socket?.resumeWriting() }
+    }
 
     /// Stops sending for good. Unsent requests will be sent elsewhere.
     func endWriting() {
@@ -545,9 +566,12 @@ public final class UpstreamLink: StreamSocketDelegate {
         socket?.send(bytes)
     }
 
-    /// Lets a write wait until a new master has the replicas without which it would refuse it.
+    /// Lets a write wait until a new master has the replicas without which it would refuse it. At a master that is cut off, the write
+    /// then moves to a link with a journal, which can refuse it.
     @inline(never) private func holdIfWriting(_ bytes: UnsafeRawBufferPointer) {
-        if pool.context.kinds.mayWrite(bytes.bindMemory(to: UInt8.self).span) { socket?.holdWriting() }
+        guard pool.context.kinds.mayWrite(bytes.bindMemory(to: UInt8.self).span, countsExec: pool.isCutOff) else { return }
+        socket?.holdWriting()
+        if pool.isCutOff { pool.loop.atTurnEnd { [self] in resumeWriting() } }
     }
 
     /// Sends a slice at the end of the turn. The owner is notified once it has been sent.
@@ -588,6 +612,9 @@ public final class UpstreamLink: StreamSocketDelegate {
         switch session.received(bytes) {
         case .settling: break
         case .ask(let bytes): socket?.send(bytes)
+        case .ready where !isUnblocking && pool.links.suspectsRestart(behind: self, session.stream):
+            pool.context.events?.suspectedRestart(of: pool)
+            if !isGone { abandon("the master may have restarted") }
         case .ready:
             phase = .ready
             idleSince = pool.loop.nowMilliseconds
@@ -596,7 +623,9 @@ public final class UpstreamLink: StreamSocketDelegate {
                 pool.links.settled(self)
                 return becomeReady()
             }
-            if pool.settings.confirmsWrites { confirmed = ConfirmedLink(self, version: session.serverVersion) }
+            if pool.settings.confirmsWrites || pool.isCutOff {
+                confirmed = ConfirmedLink(self, confirms: pool.settings.confirmsWrites, version: session.serverVersion)
+            }
             if session.demandsPassword { pool.access.noteRequiredPassword() } else { pool.access.served(self) }
             if let facts = session.facts { pool.greetings.learned(facts, protocolVersion: handshake.protocolVersion, askedAt: startedAt) }
             pool.links.settled(self)

@@ -15,6 +15,8 @@ package protocol LoopEvents: AnyObject {
     func removed(_ connection: any FrontConnection)
     /// The server behaves unlike a usable master. It must be confirmed before anything else is sent to it.
     func doubted(_ pool: UpstreamPool)
+    /// The master seems to have restarted. The watch must check its data before anything else is sent to it.
+    func suspectedRestart(of pool: UpstreamPool)
     /// Passes `request` to the watch of the master, which answers to the pool's ``WriteConfirmation``.
     func ask(_ request: ConfirmationRequest, about pool: UpstreamPool)
     /// A link was lost, or could not be opened.

@@ -38,6 +38,7 @@ public final class PoolLinks {
     /// When a link last ended without having settled.
     private(set) var failedAt = Int.min
     var term = MasterTerm()
+    private var restartSigns = RestartSigns()
 
     init(_ pool: UpstreamPool) { self.pool = pool }
 
@@ -153,6 +154,7 @@ public final class PoolLinks {
         handshake.takesUndisclosedRole = state.identity == SessionState.unauthenticated
         handshake.mustBeServed = state.identity == 0 && pool.access.lacksPassword
         handshake.mustBeRefused = state.identity == SessionState.unauthenticated
+        handshake.asksForStream = pool.census.knownOffset > 0
         handshake.waitsForData = pool.settings.keepsClients
         handshake.introducer = pool.users.introducer(of: state.identity)
         let link = UpstreamLink(pool, route, handshake, carrying: state, owner: owner)
@@ -163,13 +165,24 @@ public final class PoolLinks {
         return link
     }
 
+    private func hasLink(from time: Int, besides link: UpstreamLink) -> Bool {
+        all.values.contains { $0 !== link && $0.isReady && $0.startedAt <= time }
+    }
+
+    /// Returns whether `link`, whose handshake has shown `stream`, may lead to a master that the watch has not checked.
+    func suspectsRestart(behind link: UpstreamLink, _ stream: RestartSigns.Stream?) -> Bool {
+        // The watch may have seen a later offset since the handshake, or have accepted a master with an earlier one.
+        let knownOffset: UInt64 = min(link.knownOffset, pool.census.knownOffset)
+        return restartSigns.linkSettled(at: stream, knownOffset: knownOffset) { hasLink(from: $0, besides: link) }
+    }
+
     /// Notes that `link` has settled, perhaps with a server that has started again.
     func settled(_ link: UpstreamLink) {
         guard !link.isUnblocking else {
             settlingCount -= 1
             return
         }
-        term.linkSettled(pool.census) { [all] time in all.values.contains { $0 !== link && $0.isReady && $0.startedAt <= time } }
+        term.linkSettled(pool.census) { hasLink(from: $0, besides: link) }
         pool.outage.masterAnswered(now: pool.loop.nowMilliseconds)
         pool.census.linkSettled(now: pool.loop.nowMilliseconds)
         pool.scripts.load()
@@ -205,6 +218,7 @@ public final class PoolLinks {
             pool.noteFailedLink(openedAt: link.askedAt)
         case .lost:
             pool.sampler?.report()
+            restartSigns.linkLost(now: pool.loop.nowMilliseconds)
             term.linkLost(now: pool.loop.nowMilliseconds, pool.census)
             // A restart ends every link.
             if !isAnyReady { pool.scripts.serverMayHaveRestarted() }
@@ -293,6 +307,7 @@ public final class PoolLinks {
 
     func routeOpened() {
         isLost = false
+        restartSigns.routeOpened()
         resumeWriting()
     }
 

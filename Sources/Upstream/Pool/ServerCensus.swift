@@ -10,6 +10,7 @@ public final class ServerCensus: Sendable {
     private let monitors = Atomic<Int>(0)
     private let settledAt = Atomic<Int>(.min)
     private let restartCount = Atomic<UInt32>(0)
+    private let offset = Atomic<UInt64>(0)
     private let restoringLoops = Atomic<Int>(0)
     private let masterChangesSeen = Atomic<Int>(0)
     /// The watch has one connection to ask the master for its role.
@@ -43,6 +44,10 @@ public final class ServerCensus: Sendable {
     var restarts: UInt32 { restartCount.load(ordering: .relaxed) }
     /// Counts the restart that followed `count` others, once for all loops that notice it.
     func noteRestart(after count: UInt32) { _ = restartCount.compareExchange(expected: count, desired: count &+ 1, ordering: .relaxed) }
+
+    /// A replication offset that the watch has seen at the master; 0 if no restarted master would be replaced.
+    var knownOffset: UInt64 { offset.load(ordering: .relaxed) }
+    public func masterReached(_ next: UInt64) { offset.store(next, ordering: .relaxed) }
 
     /// Whether any loop has ``AwaitedSubscribers`` at this master.
     var isAnyLoopRestoring: Bool { restoringLoops.load(ordering: .acquiring) > 0 }

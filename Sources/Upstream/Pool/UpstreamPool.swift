@@ -254,7 +254,15 @@ public final class UpstreamPool {
     private(set) var writesHeldSince: Int?
     private var leadsToHeldWrites: Bool { holdsWrites || serverGroup?.members.contains(where: \.leadsToHeldWrites) == true }
 
-    func noteHeldWrites() { holdsWrites = serverGroup == nil && confirmation.holdsWrites }
+    /// See ``Protection/isCutOff``.
+    private(set) var isCutOff = false
+
+    func noteHeldWrites() {
+        holdsWrites = serverGroup == nil && confirmation.holdsWrites
+        let wasCutOff: Bool = exchange(&isCutOff, with: serverGroup == nil && confirmation.protection.isCutOff)
+        // The shared links of that time have journals, which cost time.
+        if wasCutOff, !isCutOff, !settings.confirmsWrites { sharedLinks.replace() }
+    }
 
     /// Whether there is a master to send to.
     public var hasRoute: Bool { gate.isOpen }

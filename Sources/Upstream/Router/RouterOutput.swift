@@ -233,7 +233,8 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
         pool.context.traffic.sawError(reply.bindMemory(to: UInt8.self).span, for: client)
         if reply.starts(with: "-CROSSSLOT ".utf8) { pool.group.clientGotCrossSlot() }
         isInsertedError = InsertedError.matches(
-            reply, isOfScript: awaited.first?.kind.callsScript == true, confirmsWrites: pool.group.servers.contains(where: \.settings.confirmsWrites))
+            reply, isOfScript: awaited.first?.kind.callsScript == true,
+            mayRefuseWrites: pool.group.servers.contains { $0.settings.confirmsWrites || $0.isCutOff })
     }
 
     // MARK: Delivery

@@ -6,6 +6,8 @@ import Forwarding
 /// Carries out what the ``LinkJournal`` of one ``UpstreamLink`` decides.
 final class ConfirmedLink: TurnEndWorker {
     let generation: UInt64
+    /// False if it only keeps writes from a master that is cut off.
+    let confirms: Bool
     private var link: UpstreamLink?
     private let pool: UpstreamPool
     private var journal: LinkJournal
@@ -32,12 +34,13 @@ final class ConfirmedLink: TurnEndWorker {
     private var ending: (socketBytes: Int, since: Int, done: () -> Void)?
     private var settledUnsentBytes: Int?
 
-    init(_ link: UpstreamLink, version: ServerVersion?) {
+    init(_ link: UpstreamLink, confirms: Bool, version: ServerVersion?) {
         self.link = link
+        self.confirms = confirms
         pool = link.pool
         generation = link.generation
         journal = LinkJournal(
-            pool.context.kinds, holdsReads: pool.settings.redis.writes.holdsReads, database: link.carried.database,
+            pool.context.kinds, confirms: confirms, holdsReads: confirms && pool.settings.redis.writes.holdsReads, database: link.carried.database,
             nestingDepthMax: pool.settings.nestingDepthMax, version: version,
             filteredBytesMax: (pool.context.memory.maxBytes ?? .max) / Self.filterOverhead)
     }
@@ -45,6 +48,9 @@ final class ConfirmedLink: TurnEndWorker {
     private var confirmation: WriteConfirmation { pool.confirmation }
     private var now: Int { pool.loop.nowMilliseconds }
 
+    private var mayWrite: Bool { !pool.isCutOff && (!confirms || confirmation.hasReplica(generation)) }
+
+    var isIdle: Bool { journal.isIdle && !isPausedByOwner }
     /// Whether received bytes need no reading.
     var isBypassed: Bool { bypassedCount > 0 }
     var isSettling: Bool { ending != nil }
@@ -97,12 +103,14 @@ final class ConfirmedLink: TurnEndWorker {
         }
         var conditions = LinkJournal.Conditions()
         (conditions.now, conditions.wallMilliseconds) = (now, MonotonicClock.wallMilliseconds())
-        (conditions.mayWrite, conditions.holdMilliseconds) = (confirmation.mayWrite(generation), confirmation.holdMilliseconds)
+        (conditions.mayWrite, conditions.holdMilliseconds) = (mayWrite, confirmation.holdMilliseconds)
+        conditions.refusal = pool.isCutOff ? .cutOff : .noReplica
         conditions.lacksReplicasSince = pool.writesHeldSince
         conditions.marker = { [self] in nextMarker(database: $0) }
         conditions.markerTag = confirmation.protection.markerTag ?? ""
         if isLongAgo(blockedSince) { conditions.dropsWrite = { [self] in dropsWrite(ofLast: $0) } }
         journal.send(to: &output, conditions)
+        pool.counters.refusedNoMaster += exchange(&journal.cutOffCount, with: 0)
         blockedSince = journal.isBlocked ? blockedSince ?? now : nil
         if !output.isEmpty { output.withUnsafeBytes { socket.send($0) } }
         output.consume(output.count, retainedBytesMax: ByteBufferReserve.blockBytesMax)
@@ -176,7 +184,7 @@ final class ConfirmedLink: TurnEndWorker {
     // MARK: The end
 
     /// The last bytes for a link that is given up.
-    var farewell: [UInt8] { journal.farewell(mayWrite: confirmation.mayWrite(generation) && !isLongAgo(blockedSince)) }
+    var farewell: [UInt8] { journal.farewell(mayWrite: mayWrite && !isLongAgo(blockedSince)) }
 
     /// Finds out what has become of the requests in flight, passes on the replies that still count, and calls `done`.
     func settle(socketBytes: Int, _ done: @escaping () -> Void) {

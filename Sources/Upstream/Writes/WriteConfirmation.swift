@@ -28,15 +28,16 @@ public final class WriteConfirmation: TurnEndWorker {
 
     var holdMilliseconds: Int { protection.holdMilliseconds ?? pool.holdMilliseconds }
 
-    /// Returns whether writes may go over a link of `generation`.
-    func mayWrite(_ generation: UInt64) -> Bool {
+    /// Returns whether writes over a link of `generation` could be confirmed, or need not be.
+    func hasReplica(_ generation: UInt64) -> Bool {
         !pool.settings.redis.writes.refusesWithoutReplica || protection.hasReplicaInStep && protection.generation == generation
     }
 
     /// Whether the master takes no writes at the moment, so that reads must not stand behind them.
     var holdsWrites: Bool {
+        guard !protection.isCutOff else { return true }
         guard let route = pool.route else { return false }
-        return pool.settings.confirmsWrites ? !mayWrite(route.generation) : lacksGoodReplicas(route.generation)
+        return pool.settings.confirmsWrites ? !hasReplica(route.generation) : lacksGoodReplicas(route.generation)
     }
 
     func lacksGoodReplicas(_ generation: UInt64) -> Bool { protection.lacksGoodReplicas && protection.generation == generation }
@@ -86,11 +87,12 @@ public final class WriteConfirmation: TurnEndWorker {
     package func answered(_ answer: ConfirmationAnswer) {
         switch answer {
         case .protection(let next):
-            let lackedReplicas = exchange(&protection, with: next).lacksGoodReplicas
+            let former: Protection = exchange(&protection, with: next)
             pool.noteHeldWrites()
             pool.sampler?.report()
             pool.sampler = next.wantsOffsets ? sampler : nil
-            if lackedReplicas, !next.lacksGoodReplicas, pool.hasRoute { pool.links.resumeWriting() }
+            let hasOtherObstacle: Bool = former.lacksGoodReplicas != next.lacksGoodReplicas || former.isCutOff != next.isCutOff
+            if hasOtherObstacle, next.isCutOff || !next.lacksGoodReplicas { pool.links.resumeWriting() }
             for link in Array(waiting.values) { link.proceed() }
             pool.waiters.wake()
         case .confirmed(let ticket, let generation):

@@ -42,6 +42,7 @@ extension ClusterWatch: FailoverArbiter {
 
 extension ClusterWatch: MasterReplacer {
     var canBeAsked: Bool { true }
+    var isFinishingFailover: Bool { false }
     /// No rescue follows an election, so only the master's own start counts.
     var predecessorBackedAt: Int { .min }
 

@@ -24,6 +24,8 @@ package final class LoginTrial: ReconnectingStreamDelegate {
     private var deadline: LoopTimer?
     private let answered: (Outcome) -> Void
 
+    /// Called in place of the answer if the connection fails.
+    var failed: (ServerFailure) -> Void = { _ in }
     /// Nil without TLS, and until the handshake is done.
     package private(set) var certificate: CertificateTerm?
 
@@ -69,5 +71,8 @@ package final class LoginTrial: ReconnectingStreamDelegate {
         }
     }
 
-    func streamLost(_ stream: ReconnectingStream, _ failure: ServerFailure) { deadline = nil }
+    func streamLost(_ stream: ReconnectingStream, _ failure: ServerFailure) {
+        deadline = nil
+        failed(failure)
+    }
 }

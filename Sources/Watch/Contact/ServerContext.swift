@@ -56,6 +56,9 @@ package class ServerContext {
         self.process = process
     }
 
+    /// Returns a context with other settings, which nothing in force depends on.
+    func trying(_ settings: Settings, _ tls: UpstreamTLSContexts) -> ServerContext { ServerContext(loop, log, settings, tls, lookups, process) }
+
     /// Logs that a server needs no password or refuses ours, once for all servers of the pool.
     func noteLoginTrouble(_ words: String, of server: Endpoint) {
         guard words != loginTrouble else { return }
@@ -119,7 +122,8 @@ package class ServerContext {
         min(patienceMilliseconds, settings.redis.tcpUserTimeoutMilliseconds + 2 * settings.redis.connectTimeoutMilliseconds)
     }
 
-    var refusesWithoutMajority: Bool { settings.sentinel.onQuorumLoss == .refuse }
+    /// How long a majority's word lets the master be used; nil if it is used without that.
+    var leaseMilliseconds: Int? { settings.sentinel.onQuorumLoss == .refuse ? settings.sentinel.leaseMilliseconds : nil }
     /// Whether a fixed server that rejects our password is served anyway, so that clients see Redis's error, as with Webdis.
     var servesDespiteRefusedPassword: Bool { !settings.source.verifiesRole && settings.http.gateway.isWebdis }
     /// Whether servers that require a password are used although none is configured, because clients bring their own.

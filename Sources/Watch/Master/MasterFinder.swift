@@ -35,6 +35,8 @@ package protocol MasterFinder: AnyObject {
     func checkMap(_ done: @escaping () -> Void)
     /// Called after a reload has changed which servers answer reads.
     func readPolicyChanged()
+    /// Called after a reload may have changed what happens without a majority of the sentinels.
+    func quorumPolicyChanged()
 }
 
 extension MasterFinder {
@@ -49,4 +51,5 @@ extension MasterFinder {
     package func surveyLead(_ done: @escaping () -> Void) { done() }
     package func checkMap(_ done: @escaping () -> Void) { done() }
     package func readPolicyChanged() {}
+    package func quorumPolicyChanged() {}
 }

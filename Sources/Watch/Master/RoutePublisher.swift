@@ -23,6 +23,7 @@ package final class RoutePublisher {
     private var serversID = 0
     /// Whether the next route leads to other servers. Until it opens, the present one is used, and has a history.
     private var awaitsOtherServers = false
+    private var lastAddress: SocketAddress?
     weak var replication: ReplicationWatch?
     /// Called when the route leads to another master, before the loops hear of it.
     var masterChanged: (() -> Void)?
@@ -61,6 +62,12 @@ package final class RoutePublisher {
         facts.verdict.master = master
     }
 
+    /// Lets a loop that has stopped by itself go on, as soon as nothing holds the route.
+    package func resume(after hold: Hold) {
+        perform(round.held(hold))
+        update()
+    }
+
     /// Publishes the access that the facts give now. Those who are told of a change may change the facts in turn.
     func update() {
         guard !exchange(&isUpdating, with: true) else { return }
@@ -82,7 +89,8 @@ package final class RoutePublisher {
             replication?.routeClosed()
             return
         }
-        if exchange(&awaitsOtherServers, with: false) { replication?.forgetHistory() }
+        if exchange(&awaitsOtherServers, with: false), place.address != lastAddress { replication?.forgetHistory() }
+        lastAddress = place.address
         let actions = round.routed(to: place)
         let isFence = { (action: FenceRound<Place>.Action) in if case .fence = action { true } else { false } }
         perform(actions.filter(isFence))

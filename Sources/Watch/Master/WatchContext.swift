@@ -20,6 +20,8 @@ package protocol WatchEvents: ContactEvents {
     func clusterChanged(_ map: ClusterMap, ofPool pool: Int)
     /// A pool has other ``PoolWatch/routing`` without a reload.
     func routingChanged()
+    /// The master of `pool` has this replication offset, so a link that finds less has reached another process. 0 ends that check.
+    func masterReached(_ offset: UInt64, ofPool pool: Int)
     /// Passes `answer` to one loop, or to all for nil.
     func tell(loop: Int?, _ answer: ConfirmationAnswer, ofPool pool: Int)
     /// Passes the sum of all loops' counters for a pool to `done`, on the control loop.

@@ -201,13 +201,21 @@ final class ReplicaWatch {
         return group.master != nil && group.servers.count > group.named.count && group.awaited.isEmpty
     }
 
+    private var lagLimit: ReplicaProgress.Limit {
+        switch reading.lagMax {
+        case .any: .none
+        case .milliseconds(let most): .milliseconds(most, sparesUnmeasured: reading.isLagMaxDefault)
+        case .bytes(let most): .bytes(most)
+        }
+    }
+
     private func publish(_ group: Group) {
-        let states =
-            switch reading.lagMax {
-            case .any: group.progress.usable()
-            case .milliseconds(let most): group.progress.usable(lagMax: most)
-            case .bytes(let most): group.progress.usable(bytesMax: most)
-            }
+        let master = group.master.flatMap { group.servers[$0]?.observer }
+        let hasMaster: Bool = master?.isAnswering == true && master?.state.isServing == true
+        let states = group.progress.usable(within: lagLimit, hasMaster: hasMaster)
+        let areAllBehind: Bool = states.isEmpty && !group.progress.usable().isEmpty
+        let fallsBack: Bool = reading.policy == .replica && reading.isLagMaxDefault && areAllBehind
+        let policy: Settings.Reading.Policy = fallsBack ? .preferReplica : reading.policy
         let replicas = states.compactMap { state -> ReadServers.Replica? in
             guard let server = group.servers[state.endpoint], let links = group.links[state.endpoint], state.endpoint != group.master
             else { return nil }
@@ -215,11 +223,10 @@ final class ReplicaWatch {
                 node: links.pool, isConnected: state.isConnected, coveredUntil: state.coveredUntil, isNear: isNear(server.observer))
         }
         // The loops notice by themselves when a master closes or refuses connections.
-        let master = group.master.flatMap { group.servers[$0]?.observer }
         let isMasterSilent = master?.state.isOutOfReach == true && master?.isOverdue == true && !replicas.isEmpty
         let isComplete = isComplete(group)
         var servers = ReadServers(
-            named: reading.policy.rawValue, isConsistent: reading.isConsistent, replicas: replicas, isMasterSilent: isMasterSilent,
+            named: policy.rawValue, isConsistent: reading.isConsistent, replicas: replicas, isMasterSilent: isMasterSilent,
             isComplete: isComplete)
         servers.isMasterNear = isNear(master)
         servers.isMasterSlow =

@@ -153,6 +153,35 @@ package final class WatchedPools {
         return current.filter { $0.settings.routes.isEmpty && wanted[Identity($0.settings)]?.keepsLinks(of: $0.settings) != true }
     }
 
+    /// Asks the sentinels and clusters for which `settings` would end a watch that has a master. Without an answer, nothing would guard it.
+    ///
+    /// - Parameter done: gets the reasons to refuse the settings.
+    package func trySeeds(of settings: Settings, _ tls: TLSContexts, _ done: @escaping ([String]) -> Void) {
+        let wanted = Self.byIdentity(settings)
+        let watching: [WatchedPool] = current.filter { $0.shards.contains { $0.master != nil } }
+        let removed: WatchedPool? = watching.first { wanted[Identity($0.settings)] == nil }
+        let trials: [SeedTrial] = settings.pools.compactMap { pool in
+            let present: WatchedPool? = current.first { Identity($0.settings) == Identity(pool) }
+            // A new pool may take the place of one that is removed.
+            guard let former = present ?? removed, watching.contains(where: { $0 === former }) else { return nil }
+            switch pool.source {
+            case .sentinels where present == nil || !pool.isWatched(as: former.settings): break
+            // A cluster's watch takes over the nodes that the former one knows.
+            case .cluster where present == nil || !pool.keepsRoute(of: former.settings): break
+            default: return nil
+            }
+            return SeedTrial(pool, former.context.trying(settings.scoped(to: pool), tls[pool: pool.name]))
+        }
+        var verdicts: [String?] = []
+        for trial in trials {
+            trial.start { refusal in
+                verdicts.append(refusal)
+                if verdicts.count == trials.count { done(verdicts.compactMap(\.self)) }
+            }
+        }
+        if trials.isEmpty { done([]) }
+    }
+
     /// Returns the indices of `pools` and of the masters of their clusters.
     package func masterIndices(of pools: [WatchedPool]) -> [Int] {
         let owners = Set(pools.map(\.context.pool))
@@ -189,6 +218,7 @@ package final class WatchedPools {
         for watcher in sentinels { watcher.start() }
         for pool in starting + readElsewhere { pool.followReplicas() }
         for pool in readElsewhere { pool.finder?.readPolicyChanged() }
+        for pool in configured where undisturbed.contains(pool.name) { pool.finder?.quorumPolicyChanged() }
     }
 
     /// Ends the watches and the routes that do not fit the `wanted` pools. Returns the names of the pools whose watches go on.

@@ -34,6 +34,8 @@ extension MasterWatch: FailoverArbiter {
 extension MasterWatch: MasterReplacer {
     var canBeAsked: Bool { sentinels.monitors(of: name).contains(where: \.isAnswering) }
 
+    var isFinishingFailover: Bool { topology.master.flatMap { prospects.unfinishedFailover(to: $0.endpoint) } != nil }
+
     func commonTag(at context: WatchContext) -> String? { "" }
 
     func replace(_ master: Endpoint, byOneOf successors: [Endpoint], isLate: Bool, _ done: @escaping (ServerFailure?) -> Void) {

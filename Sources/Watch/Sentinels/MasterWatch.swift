@@ -55,6 +55,7 @@ final class MasterWatch: PoolWatch, MasterFinder {
     private(set) var prospects = PromotionProspects()
     private(set) var aliases = ServerAliases()
     var holdTime = HoldTime()
+    private let isolation: IsolationWatch
     /// Runs while the route that a reload has left open may be used, although this watch has not found its master yet.
     private var inheritance: LoopTimer?
 
@@ -68,7 +69,8 @@ final class MasterWatch: PoolWatch, MasterFinder {
         timing.freshnessMilliseconds = max(settings.silenceTimeoutMilliseconds, 2 * settings.pollIntervalMilliseconds)
         timing.probeTimeoutMilliseconds = context.settings.redis.probeTimeoutMilliseconds
         agreement = MasterAgreement(timing: timing, now: context.loop.nowMilliseconds)
-        policy = HoldPolicy(leaseMilliseconds: context.refusesWithoutMajority ? settings.leaseMilliseconds : nil)
+        policy = HoldPolicy(leaseMilliseconds: context.leaseMilliseconds)
+        isolation = IsolationWatch(context, masterName: masterName)
         topology = Topology(masterName: poolName)
         failovers = FailoverRecorder(context, masterName: poolName)
     }
@@ -116,7 +118,13 @@ final class MasterWatch: PoolWatch, MasterFinder {
         inheritance = nil
         closeProbes()
         monitor?.cancel()
+        isolation.stop()
         hellos.close()
+    }
+
+    func quorumPolicyChanged() {
+        apply(policy.leaseWasSet(to: context.leaseMilliseconds))
+        follow(agreement.timePassed(now: now))
     }
 
     // MARK: What the sentinels say
@@ -168,6 +176,7 @@ final class MasterWatch: PoolWatch, MasterFinder {
         aliases.keep(sentinels)
         noticing.keep(sentinels)
         sightings.keep(sentinels)
+        isolation.keep(sentinels)
         follow(agreement.sentinelsBecameKnown(sentinels, majority: majority, now: now))
         publishIfChanged()
     }
@@ -183,7 +192,10 @@ final class MasterWatch: PoolWatch, MasterFinder {
         reviewReplicas()
         // A sentinel of another group promotes no replica of this one, so confirmed writes must not wait for its trust.
         let isOfOtherGroup = isOutsider && topology.master.map { $0.endpoint != report.claim?.endpoint } == true
-        if !isOfOtherGroup { sightings.reported(report, by: sentinel, askedAt: askedAt) }
+        if !isOfOtherGroup {
+            sightings.reported(report, by: sentinel, askedAt: askedAt)
+            isolation.sentinelReported(report, by: sentinel)
+        }
         if let master = topology.master, sightings.callDown(master.endpoint, majority: agreement.knownCount / 2 + 1) {
             monitor?.observer.calledDown()
         }
@@ -385,7 +397,7 @@ final class MasterWatch: PoolWatch, MasterFinder {
                     metadata: [
                         "master": "\(name)", "answering": "\(answering)", "known": "\(sentinels.monitors(of: name).count)",
                         "needed": "\(agreement.majority)",
-                        "policy": "\(context.refusesWithoutMajority ? "refuse" : "serve")",
+                        "policy": "\(context.settings.sentinel.onQuorumLoss.rawValue)",
                     ])
             case .quorumReached(let answering, _):
                 context.log.info(
@@ -399,6 +411,13 @@ final class MasterWatch: PoolWatch, MasterFinder {
         let backing = agreement.backing(now: now)
         backedAt = backing.confirmedAt ?? backedAt
         apply(policy.agreementChanged(decisions, backing, now: now))
+        reviewIsolation(backing)
+    }
+
+    private func reviewIsolation(_ backing: MasterBacking) {
+        let isNamed: Bool = backing.confirmedAt.map { now - $0 <= agreement.freshnessMilliseconds } ?? false
+        isolation.review(hasMajority: policy.hasMajority, isBacked: isNamed && !prospects.isFailoverUnderWay)
+        if exchange(&topology.lostReplicas, with: isolation.lostReplicas) != topology.lostReplicas { publishIfChanged() }
     }
 
     private func adopt(_ claim: MasterClaim) {
@@ -415,6 +434,7 @@ final class MasterWatch: PoolWatch, MasterFinder {
             hellos.forget(old.endpoint)
         }
         if old?.endpoint != claim.endpoint {
+            isolation.follow(claim.endpoint)
             changes.adopted(claim, after: old)
             topology.sinceMilliseconds = MonotonicClock.wallMilliseconds()
             context.log.notice(

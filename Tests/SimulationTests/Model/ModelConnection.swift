@@ -22,6 +22,8 @@ final class ModelConnection {
     /// Nil for the default user.
     private(set) var user: String?
     var speaksRESP3 = false
+    /// Only a watch asks for INFO.
+    var isOfWatch = false
     /// CLIENT NO-EVICT ON.
     var isExemptFromEviction = false
     /// CLIENT REPLY OFF.

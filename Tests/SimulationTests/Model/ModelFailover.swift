@@ -32,6 +32,9 @@ final class ModelFailover {
 
     var promoted: Endpoint? { if case .reconfiguring(let replica, _) = stage { replica } else { nil } }
 
+    /// Returns whether `replica` has been told to follow the promoted one, and has no link yet.
+    func awaits(_ replica: Endpoint) -> Bool { reconfigured.contains(replica) && leader.server(at: replica)?.source == nil }
+
     static func bestReplica(of leader: ModelSentinel) -> Endpoint? {
         let fit = leader.replicas.filter { !leader.isDown($0) }.compactMap(leader.server).filter { server in
             !server.isLoading && server.linkDownMilliseconds <= 10 * leader.downAfterMilliseconds + leader.silence(of: leader.master)

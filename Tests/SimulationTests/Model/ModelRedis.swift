@@ -17,6 +17,7 @@ final class ModelRedis: ModelListener {
     }
 
     static let usualPort: UInt16 = 6379
+    private static let replicationTimeoutMilliseconds = 60_000
 
     let host: ModelHost
     var port = ModelRedis.usualPort
@@ -25,6 +26,8 @@ final class ModelRedis: ModelListener {
     private(set) var runID = ""
     private(set) var startedAt = 0
     var data = Dataset()
+    /// The writes of clients since its start.
+    var changeCount = 0
     /// The server that it is told to follow; nil for a master.
     private(set) var master: Endpoint?
     /// The server that it is in sync with.
@@ -79,7 +82,11 @@ final class ModelRedis: ModelListener {
     private var loadsUntil = 0
     private var sourceRunID = ""
     private var syncBeganAt: Int?
+    /// Its address at the last acknowledgement.
+    private var linkedAs: Endpoint?
     private var connections: [ModelConnection] = []
+    /// When it has last heard from each replica whose connection it has not seen end.
+    private var acknowledgedAt: [Endpoint: Int] = [:]
 
     init(_ network: ModelNetwork, _ host: ModelHost, following master: Endpoint?) {
         self.network = network
@@ -102,6 +109,17 @@ final class ModelRedis: ModelListener {
     var replicas: [ModelRedis] { network.servers.filter { $0.source === self && $0.sourceRunID == runID } }
     var openConnections: [ModelConnection] { connections.filter(\.isOpen) }
 
+    /// The replicas as INFO lists them. One that is frozen or cut off stays until `repl-timeout`.
+    var listedReplicas: [(endpoint: Endpoint, offset: Int, lagSeconds: Int)] {
+        let attached = replicas
+        let silences = acknowledgedAt.mapValues { timeline.now - $0 }
+        let cutOff = silences.filter { endpoint, silence in
+            silence < Self.replicationTimeoutMilliseconds && !attached.contains { $0.endpoint == endpoint }
+        }
+        return attached.map { ($0.endpoint, $0.data.offset, silences[$0.endpoint, default: 0] / 1000) }
+            + cutOff.sorted { $0.key.description < $1.key.description }.map { ($0.key, 0, $0.value / 1000) }
+    }
+
     func count(of value: String) -> Int { data.lists.values.joined().count { $0 == value } }
 
     func hasEverHad(_ value: String) -> Bool { (data.lists.values + formerLists).contains { $0.lastIndex(of: value) != nil } }
@@ -121,7 +139,7 @@ final class ModelRedis: ModelListener {
     func crash() {
         timeline.note("\(host.label) crashes")
         process.end()
-        source = nil
+        closeLink()
         disconnectClients()
     }
 
@@ -163,6 +181,7 @@ final class ModelRedis: ModelListener {
         guard endpoint != master else { return }
         timeline.note("\(host.label) follows \(endpoint.map { "\($0)" } ?? "no one")")
         master = endpoint
+        acknowledgedAt = [:]
         busyUntil = 0
         for connection in openConnections where endpoint != nil {
             connection.endWait?(.error("UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)"))
@@ -171,6 +190,7 @@ final class ModelRedis: ModelListener {
         syncBeganAt = nil
         if endpoint == nil {
             promotionCount += 1
+            linkDownSince = nil
             beginHistory()
             // Redis disconnects its replicas, so that they learn of the new history.
             for replica in replicas { replica.dropLink() }
@@ -196,12 +216,20 @@ final class ModelRedis: ModelListener {
     }
 
     func dropLink() {
-        if source.take() != nil { linkDownSince = timeline.now }
+        if source != nil { linkDownSince = timeline.now }
+        closeLink()
+    }
+
+    private func closeLink() {
+        guard let source = source.take(), source.host.side == host.side else { return }
+        source.acknowledgedAt[linkedAs ?? endpoint] = nil
     }
 
     private func boot() {
         runID = timeline.newID()
         startedAt = timeline.now
+        acknowledgedAt = [:]
+        changeCount = 0
         linkDownSince = nil
         syncBeganAt = nil
         if isMaster || data.historyID.isEmpty { beginHistory() }
@@ -241,6 +269,8 @@ final class ModelRedis: ModelListener {
             formerLists += data.lists.values
             data = found.data
         }
+        linkedAs = endpoint
+        found.acknowledgedAt[endpoint] = timeline.now
         if data.offset < found.data.offset { copy(from: found) }
     }
 

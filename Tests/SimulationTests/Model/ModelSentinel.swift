@@ -133,8 +133,12 @@ final class ModelSentinel: ModelListener {
     }
 
     /// Does what SENTINEL FAILOVER does, unless it leads one already.
-    func forceFailover() {
-        process.perform { [self] in if failover == nil { beginFailover(isForced: true) } }
+    func forceFailover(preferring replica: Endpoint? = nil) {
+        process.perform { [self] in
+            guard failover == nil else { return }
+            beginFailover(isForced: true)
+            if let replica, replicas.contains(replica) { failover?.preferred = replica }
+        }
     }
 
     func switchMaster(to successor: Endpoint) {

@@ -106,6 +106,7 @@ struct RedisCommands {
         guard name == "SET" || server.data.expiries[key] != nil else { return .integer(0) }
         let time = (words.last.flatMap { Int64($0) } ?? 0) + (name == "PEXPIRE" || words.contains("PX") ? now : 0)
         server.data.expiries[key] = time > now ? time : nil
+        server.changeCount += 1
         server.propagate(words.joined().utf8.count)
         return name == "SET" ? .ok : .integer(1)
     }
@@ -147,6 +148,7 @@ struct RedisCommands {
         case "RPUSH":
             server.data.lists[words[1], default: []].append(words[2])
             server.propagate(words.prefix(3).joined().utf8.count)
+            server.changeCount += 1
             server.wrote(words[2], connection)
             return .integer(Int64(length(of: words[1])))
         case "PUBLISH":
@@ -173,7 +175,9 @@ struct RedisCommands {
         case "PING": return connection.channels.isEmpty || connection.speaksRESP3 ? .simpleString("PONG") : .bulks(["pong", ""])
         case "ECHO": return .bulk(words[1])
         case "ROLE": return role
-        case "INFO": return .bulk(information)
+        case "INFO":
+            connection.isOfWatch = true
+            return .bulk(information)
         case "CONFIG":
             var settings = ["min-replicas-to-write": "\(server.replicasMin)", "replica-serve-stale-data": server.servesStaleData ? "yes" : "no"]
             settings["cluster-node-timeout"] = server.cluster?.nodeTimeoutMilliseconds.description
@@ -245,6 +249,7 @@ struct RedisCommands {
             "redis_version:7.0.15", "redis_mode:standalone", "run_id:\(server.runID)", "uptime_in_seconds:\((now - server.startedAt) / 1000)",
             "loading:\(server.isLoading ? 1 : 0)", "role:\(server.isMaster ? "master" : "slave")",
             "aof_enabled:\(server.hasAppendOnlyFile && !server.isLoading ? 1 : 0)", "evicted_keys:0",
+            "rdb_changes_since_last_save:\(server.changeCount)",
         ]
         lines.append("config_file:\(server.hasConfigurationFile ? "redis.conf" : "")")
         if server.replicasMin > 0 { lines.append("min_slaves_good_slaves:\(server.replicas.count)") }
@@ -254,9 +259,10 @@ struct RedisCommands {
             lines += ["slave_repl_offset:\(data.offset)", "slave_priority:\(server.priority)"]
             if server.source == nil { lines.append("master_link_down_since_seconds:\(server.linkDownSince.map { (now - $0) / 1000 } ?? -1)") }
         }
-        lines.append("connected_slaves:\(server.replicas.count)")
-        for (index, replica) in server.replicas.enumerated() {
-            lines.append("slave\(index):ip=\(replica.endpoint.host),port=\(replica.port),state=online,offset=\(replica.data.offset),lag=0")
+        let replicas = server.listedReplicas
+        lines.append("connected_slaves:\(replicas.count)")
+        for (index, (endpoint, offset, lagSeconds)) in replicas.enumerated() {
+            lines.append("slave\(index):ip=\(endpoint.host),port=\(endpoint.port),state=online,offset=\(offset),lag=\(lagSeconds)")
         }
         lines += ["master_replid:\(data.historyID)", "master_replid2:\(data.former?.id ?? String(repeating: "0", count: 40))"]
         if server.tellsOffset { lines.append("master_repl_offset:\(data.offset)") }

@@ -88,7 +88,7 @@ struct SentinelCommands {
             ("master-link-status", server?.source == nil ? "err" : "ok"), ("slave-priority", "\(server?.priority ?? 100)"),
             ("slave-repl-offset", "\(server?.offsetAsReplica ?? 0)"), ("master-link-down-time", "\(server?.linkDownMilliseconds ?? 0)"),
         ]
-        return .record(fields(of: endpoint, flags: ["slave"]) + own)
+        return .record(fields(of: endpoint, flags: ["slave"] + (sentinel.failover?.awaits(endpoint) == true ? ["reconf_inprog"] : [])) + own)
     }
 
     private func peer(_ peer: ModelSentinel) -> ReplyValue {

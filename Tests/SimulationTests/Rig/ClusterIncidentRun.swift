@@ -30,7 +30,7 @@ final class ClusterIncidentRun {
         world.flags = ["cluster": "redis3:6379", "writes-confirm": confirmsWrites ? "replicas" : "none"]
         let proxies = try (0..<random.number(1...2)).map { index in
             let leads = index == 0 || random.chance(50)
-            return try world.startProxy(["failover-leader": acts && leads ? "mastergate" : "redis"])
+            return try world.startProxy(acts ? ["failover-leader": leads ? "mastergate" : "redis"] : ["failover-empty-master": "serve"])
         }
         writers = proxies.enumerated().map { index, proxy in
             SteadyWriter("the client of instance \(index)", world.timeline, hasConfirmedWrites: confirmsWrites) { [unowned world] in

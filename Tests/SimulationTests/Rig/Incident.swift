@@ -26,7 +26,7 @@ struct Incident {
         enum Fate: CaseIterable { case runs, restarts, startsLate, reloads }
 
         let leads: Bool
-        let replacesEmptyMaster: Bool
+        let insistsOnReplacement: Bool
         let fate: Fate
         /// When the fate strikes, after the event, and for how long the instance is away then.
         let fateMilliseconds: Int
@@ -51,7 +51,7 @@ struct Incident {
         circumstance = Circumstance.allCases[Int(seed) % Circumstance.allCases.count]
         instances = (0..<[1, 1, 2, 3][random.number(0...3)]).map { index in
             Instance(
-                leads: index == 0 || random.chance(60), replacesEmptyMaster: random.chance(40),
+                leads: index == 0 || random.chance(60), insistsOnReplacement: random.chance(40),
                 fate: random.chance(index == 0 ? 70 : 25) ? .runs : Instance.Fate.allCases[random.number(1...3)],
                 fateMilliseconds: random.number(0...(random.chance(50) ? 40 : 2000)), awayMilliseconds: random.number(100...1000))
         }

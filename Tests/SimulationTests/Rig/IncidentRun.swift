@@ -168,10 +168,9 @@ final class IncidentRun {
     private func start(_ index: Int) {
         guard proxies[index] == nil else { return }
         let instance = incident.instances[index]
-        let flags = [
-            "failover-leader": acts && instance.leads ? "mastergate" : "redis",
-            "failover-empty-master": acts && instance.replacesEmptyMaster ? "replace" : "serve",
-        ]
+        var flags = ["failover-leader": acts && instance.leads ? "mastergate" : "redis"]
+        flags["failover-empty-master"] = !acts ? "serve" : instance.insistsOnReplacement ? "replace" : nil
+        flags["sentinel-on-quorum-loss"] = acts ? nil : "serve"
         do { proxies[index] = try world.startProxy(flags) } catch { preconditionFailure("Cannot start an instance: \(error)") }
     }
 

@@ -74,6 +74,8 @@ final class ConfirmationRounds {
     var isIdle: Bool { takenCount == 0 }
 
     private var areReplicasAsked: Bool { waitLimit != nil && refusals["WAIT"] == nil }
+    /// A write that this master lacks cannot be sent again before a hold ends. By then a server that has it may be the master, and stay it.
+    private var verdictsWait: Bool { !context.settings.redis.replacesEmptyMaster && !context.routes.holds.isEmpty }
     private var cannotConfirm: Bool { refusals["ROLE"] != nil || isRoleUnreadable }
 
     func add(_ more: [Asked]) {
@@ -203,6 +205,9 @@ final class ConfirmationRounds {
         } else if cannotConfirm {
             roster.forgetReplicas()
             for index in 0..<takenCount where !needsReplica { asked[index].goal = 0 }
+        }
+        if verdictsWait {
+            for index in asked.indices { if case .settle = asked[index].request { asked[index].goal = nil } }
         }
         let confirmed = roster.inStep.confirmedOffset ?? (needsReplica ? nil : .max)
         var acknowledged: UInt64?

@@ -41,7 +41,7 @@ package final class ReplicationWatch {
     private var wakeTimer: LoopTimer?
     private var syncSettingsDueAt = 0
     /// The server that the history is of.
-    private var process: (id: String, address: SocketAddress?, majorVersion: Int)?
+    private var process: (id: String, address: SocketAddress?, server: Endpoint?, majorVersion: Int)?
     /// The same for the last routes.
     private var processIDs: [UInt64: String] = [:]
     private var isIdentified = false
@@ -65,6 +65,8 @@ package final class ReplicationWatch {
     /// See ``Protection``.
     var markerTag: String? = "" { didSet { publish() } }
     var holdMilliseconds: Int? { didSet { publish() } }
+    /// It outlasts a watch, because a reload may leave the route open.
+    var isCutOff = false { didSet { if isCutOff != oldValue { publish() } } }
 
     init(_ context: WatchContext) {
         self.context = context
@@ -98,11 +100,13 @@ package final class ReplicationWatch {
 
     /// Begins to follow the masters that `arbiter` chooses; nil to end.
     func follow(_ arbiter: (any FailoverArbiter)?) {
-        // A reload must not end an examination: other sentinels may well name the same master.
-        if arbiter == nil, !admission.isMasterAdmitted { admission.isStarting = true }
+        if arbiter == nil { admission.watchEnded() }
         self.arbiter = arbiter
         admission.replacer = arbiter?.replacer
-        if arbiter == nil { admission.open() }
+        if arbiter == nil {
+            admission.open()
+            forgetOffset()
+        }
         admission.watchPermit(at: master.flatMap { master in process.map { (master, $0.id) } })
         connect()
     }
@@ -114,13 +118,31 @@ package final class ReplicationWatch {
     func routeOpens(to address: SocketAddress, serverName: String, generation: UInt64) {
         hasMoved = false
         admission.routeClosed()
+        forgetOffset()
         if address != process?.address {
-            if !confirms, process != nil { admission.open() }
+            switch process {
+            // A server that is back at another address under its name has restarted.
+            case let process? where process.server == master: holdUntilIdentified()
+            case .some where !confirms: admission.open()
+            default: break
+            }
             goodReplicasDueAt = now + limit / 4 * 3
         }
         (place, successor, isRetired) = (Place(address: address, serverName: serverName, generation: generation), nil, false)
         connect()
     }
+
+    /// Notes that a new link seems to have reached another process than the watch knows. The watch's own connection may be dead unnoticed.
+    package func restartWasSuspected() {
+        forgetOffset()
+        holdUntilIdentified()
+        connect()
+    }
+
+    private func holdUntilIdentified() { if let master { admission.connectionClosed(to: master, processID: process?.id) } }
+
+    /// New links are compared with no offset until the master has told one.
+    private func forgetOffset() { context.events.masterReached(0, ofPool: context.pool) }
 
     func confirmationEnds() { lastRoundsAt = now + limit }
 
@@ -147,6 +169,7 @@ package final class ReplicationWatch {
         history = ReplicationHistory()
         process = nil
         replicasMin = 0
+        isCutOff = false
         admission.forgetStream()
     }
 
@@ -232,7 +255,7 @@ package final class ReplicationWatch {
     private func lost(isTimeout: Bool) {
         isIdentified = false
         // A master that is only slow may need a SCRIPT KILL.
-        if let master, !isTimeout { admission.connectionClosed(to: master, processID: process?.id) }
+        if !isTimeout { holdUntilIdentified() }
         ask(after: Self.retryMilliseconds)
     }
 
@@ -367,7 +390,8 @@ package final class ReplicationWatch {
         let id = survey["run_id:"] ?? (processIDs[place.generation] == nil ? process?.id : nil) ?? "\(context.random())"
         var sample = survey.sample
         if id != process?.id { (sample.hasStartedEmpty, sample.hasKeys) = (survey.hasStartedEmpty, survey.hasKeys) }
-        let hasRestarted = id != process?.id && place.address == process?.address && !concerns.isBlind
+        let isSameServer: Bool = place.address == process?.address || master == process?.server
+        let hasRestarted = id != process?.id && isSameServer && !concerns.isBlind
         let wasReplica = id == process?.id && history.wasInterrupted(before: sample)
         // Without confirmed writes, every failover may lose some, and only a restart is worth another.
         // The first master may have restarted together with this instance.
@@ -384,8 +408,11 @@ package final class ReplicationWatch {
         if hasRestarted, !admission.isOn, !confirms, context.routes.holds.contains(.handover) { return ask(after: Self.retryMilliseconds) }
         if hasRestarted { goodReplicasDueAt = now + limit / 4 * 3 }
         syncSettingsDueAt = 0
-        if id != process?.id || wasReplica { rounds.forgetReplicas() }
-        process = (id, place.address, survey.majorVersion)
+        if id != process?.id || wasReplica {
+            rounds.forgetReplicas()
+            forgetOffset()
+        }
+        process = (id, place.address, master, survey.majorVersion)
         if !concerns.isBlind { note(survey, sample) }
         admission.open()
         admission.watchPermit(at: master.map { ($0, id) })
@@ -422,6 +449,7 @@ package final class ReplicationWatch {
         (protection.generation, protection.markerTag, protection.holdMilliseconds) = (place?.generation ?? 0, markerTag, holdMilliseconds)
         protection.hasReplicaInStep = rounds.isMaster && rounds.roster.inStep.count > 0
         protection.lacksGoodReplicas = replicasMin != 0 && now < goodReplicasDueAt && isWatching
+        protection.isCutOff = isCutOff
         protection.isWatched = connection != nil
         protection.wantsOffsets = isWatching && reportsLosses && !confirms && history.hasStream
         guard arbiter != nil, exchange(&published, with: protection) != protection else { return }

@@ -35,6 +35,8 @@ final class MasterAdmission {
     private var rescue = MasterRescue()
     /// Whether only the replicas may know how far the stream had come: no master has been served yet, or a reload has cut an examination short.
     var isStarting = true
+    /// The servers of an examination that a reload has cut short. The next watch does not know them at once.
+    private var inherited: Set<Endpoint> = []
     private var search: OrphanSearch?
     private var applicant: Applicant?
     /// What the applicant has told besides its survey.
@@ -64,14 +66,26 @@ final class MasterAdmission {
 
     private func admit() { admittedTerm = context.routes.term }
 
-    func streamAdvanced(to offset: UInt64, of streamID: String?) { if let streamID { rescue.streamAdvanced(to: offset, of: streamID, now: now) } }
+    func streamAdvanced(to offset: UInt64, of streamID: String?) {
+        guard let streamID else { return }
+        rescue.streamAdvanced(to: offset, of: streamID, now: now)
+        if !inherited.isEmpty { inherited = [] }
+        context.events.masterReached(isOn ? offset : 0, ofPool: context.pool)
+    }
 
     func forgetStream() {
         rescue = MasterRescue()
+        inherited = []
         watchPermit(at: nil)
     }
 
     func takeStream(from other: MasterAdmission) { if !rescue.hasPosition { rescue = exchange(&other.rescue, with: MasterRescue()) } }
+
+    /// Lets the next watch begin an examination anew, because other sentinels may well name the same master.
+    func watchEnded() {
+        if !isMasterAdmitted { isStarting = true }
+        inherited.formUnion(rescue.abandonAttempt())
+    }
 
     func routeClosed() {
         search = nil
@@ -101,9 +115,10 @@ final class MasterAdmission {
     func admits(_ master: Applicant, holdMilliseconds: Int) -> Bool {
         guard isOn, let replacer else { return true }
         let candidates = replacer.shard(at: context)?.replicas.filter(\.isCandidate).map(\.endpoint) ?? []
-        let others = Set(candidates + master.formerReplicas)
+        let others = Set(candidates + master.formerReplicas).union(inherited).subtracting([master.endpoint])
         let report = report(of: master, to: replacer)
         let limit = replacer.canBeAsked ? max(holdMilliseconds / 4 * 3, confirms ? Self.limitMillisecondsMin : 0) : Self.lonelyLimitMilliseconds
+        if confirms, replacer.isFinishingFailover { rescue.restartClock(now: now) }
         let isSearching = isSearching(for: report, uptimeSeconds: master.survey.number("uptime_in_seconds:"), among: others)
         switch isSearching ? .hold : rescue.masterReported(report, servers: others, limitMilliseconds: limit, now: now) {
         case .serve: return true
@@ -131,7 +146,7 @@ final class MasterAdmission {
     func watchPermit(at master: (endpoint: Endpoint, processID: String)?) {
         permit.take()?.close()
         guard isOn, let master else { return }
-        permit = PermitWitness(context, master.endpoint, processID: master.processID) { [weak self] in
+        permit = PermitWitness(context, master.endpoint, processID: master.processID, awaitsChanges: !confirms) { [weak self] in
             self.flatMap { $0.replacer?.commonTag(at: $0.context) } ?? ""
         }
     }
@@ -160,6 +175,8 @@ final class MasterAdmission {
         report.hasAppendOnlyFile = survey.number("aof_enabled:") == 1
         // The uptime is in whole seconds.
         let startedAt = survey.number("uptime_in_seconds:").map { now - (min(max(0, $0), 1 << 32) + 1) * 1000 } ?? .min
+        report.keepsOffset = !report.hasAppendOnlyFile && survey.majorVersion >= 7
+        report.ranBesidePredecessor = startedAt <= replacer.predecessorBackedAt && startedAt > .min
         report.writableSince = survey.isUntouched ? nil : max(startedAt, replacer.predecessorBackedAt)
         report.markers = told?.markers
         report.awaitsMarkers = confirms && told?.areMarkersPostponed != false

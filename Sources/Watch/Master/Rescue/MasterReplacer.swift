@@ -5,6 +5,8 @@ import Servers
 /// An arbiter that can be asked to replace a master.
 protocol MasterReplacer: FailoverArbiter {
     var canBeAsked: Bool { get }
+    /// Whether it is still at work on the failover to the present master, which must end before that is undone.
+    var isFinishingFailover: Bool { get }
     /// When the arbiter last stood behind the master before the present one, in monotonic milliseconds.
     var predecessorBackedAt: Int { get }
     /// Returns a hash tag of the master at `context` that every instance chooses alike; nil if it has no slot.

@@ -44,7 +44,7 @@ enum RestorePermit {
         interest = context.observers.observe(master, []) { _ in
             interest.take()?.cancel()
             // A script may stop the master next, so the ``PermitWitness`` of every instance must have seen the key by then.
-            pause = LoopTimer(context.loop, milliseconds: 2 * Pace.permit) { if pause.take() != nil { done(problem) } }
+            pause = LoopTimer(context.loop, milliseconds: Pace.calm + 3 * Pace.permit) { if pause.take() != nil { done(problem) } }
         }
         let answered: ScriptedQuestions.Question = { problem = $0.errorText.map { "\(master) refuses the key \(key(tag: tag)): \($0)" } }
         let giving = ScriptedQuestions.line("SET", key(tag: tag), "1", "PX", "\(milliseconds)", answered: answered)

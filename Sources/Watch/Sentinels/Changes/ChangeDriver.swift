@@ -147,6 +147,7 @@ final class ChangeDriver {
             context.log.warning(
                 "the master reports no replication offset, so the replicas may lack its last writes", metadata: ["master": "\(watch.name)"])
         case .detach(let replica): detach(replica)
+        case .attach(let replica, let server): ask(replica, .role, after: [ScriptedQuestions.line("REPLICAOF", server.host, "\(server.port)")])
         case .askSentinel: askSentinel()
         case .finish(let master, let successor): finish(master, demotingTo: successor)
         case .answerRescue(let refusal): rescueAnswered.take()?(refusal)
