@@ -3,8 +3,10 @@
 /// These are all of them, for the storms and the twins. A new one gets a commit of its own, with the reason.
 enum Exception: CaseIterable {
     // Replies and data
-    case oldRead, readLostTwice, suspectedRead, runAtFormerMaster, severalFaults, uncheckedMaster, halfClose, stalledThread, masterTakenBack
+    case oldRead, readLostTwice, suspectedRead, runAtFormerMaster, uncheckedMaster, halfClose, stalledThread, masterTakenBack
     case readAfterHold, readBeforeWrite, lateSubscriber, behindOverdue, beyondClientMemory, errorAfterLeaving
+    // Confirmed writes that are lost
+    case noSurvivor, forgottenOffset, unwatchedMaster, noOffsets
     // The watch
     case holdAfterAbort, holdAfterHello, holdAcrossReload
     // Groups that an operator must repair
@@ -26,9 +28,11 @@ enum Exception: CaseIterable {
         case .suspectedRead: ("RareDifferences", "The same applies if it was the only command running, because it may have crashed the server.")
         case .runAtFormerMaster: ("ConfirmedWrites", "Nothing runs twice in the data that survive.")
         case .masterTakenBack: ("ConfirmingWrites", "A write in flight is judged by the data of the next master.")
-        case .severalFaults: ("ConfirmedWrites", "An acknowledged write survives any single crash, freeze, partition or failover.")
-        case .uncheckedMaster:
-            ("WritesReference", "With `failover.empty_master: replace`, which confirmed writes and the quick failover imply, each instance checks")
+        case .noSurvivor: ("ConfirmedWrites", "No server in reach has the write.")
+        case .forgottenOffset: ("ConfirmedWrites", "The only server with the write has restarted from its append-only file,")
+        case .unwatchedMaster: ("ConfirmedWrites", "A stale master while no instance runs or reaches it.")
+        case .noOffsets: ("ConfirmedWrites", "cannot confirm writes.")
+        case .uncheckedMaster: ("ConfirmedWrites", "With `failover.empty_master: serve`, no master is checked.")
         case .halfClose: ("RareDifferences", "A client may close its sending side and still read its replies.")
         case .errorAfterLeaving:
             ("RareDifferences", "gets `-NOMASTER` or 503 for each dropped command, and `-UNKNOWN` for each that was in flight.")

@@ -22,9 +22,6 @@ final class Storm {
             default: 1
             }
         }
-
-        /// Whether it can take a server's data away, or the rescue of those data. One that only takes a sentinel away cannot.
-        var endangersData: Bool { ![.sentinelCrashes, .sentinelFreezes, .sentinelIsReplaced, .sentinelLies].contains(self) }
     }
 
     private static let stormMilliseconds = 6000
@@ -51,7 +48,7 @@ final class Storm {
     private var holdJudge: HoldJudge
     /// Nil without confirmed writes.
     private var survivalJudge: SurvivalJudge?
-    /// Whether only its first fault may endanger the data, so that no loss is excused.
+    /// Whether only its first fault may endanger the data.
     private let hasSingleFault: Bool
     private let crowd: Crowd
     private let page: ModelPage
@@ -66,7 +63,7 @@ final class Storm {
         world.judge.holdMilliseconds = world.timeline.random.chance(50) ? 1000 : 15_000
         world.flags["failover-hold"] = "\(world.judge.holdMilliseconds)ms"
         world.flags["failover-early-hold"] = world.timeline.random.chance(50) ? "4s" : "\(world.timeline.random.number(300...1000))ms"
-        world.flags["sentinel-on-quorum-loss"] = world.timeline.random.chance(30) ? "refuse" : "serve"
+        world.flags["sentinel-on-quorum-loss"] = world.timeline.random.chance(30) ? "refuse" : "protect"
         world.flags["failover-client-memory"] = "\(Self.clientMemoryBytes)"
         world.flags["redis-link-buffer"] = "\(Self.clientMemoryBytes)"
         world.flags["redis-warm-links"] = "\(ConnectionJudge.warmLinkCount)"
@@ -90,7 +87,7 @@ final class Storm {
         departureJudge = DepartureJudge(world, proxy)
         holdJudge = HoldJudge(holdMilliseconds: world.judge.holdMilliseconds, world.judge.exceptions, now: world.timeline.now)
         if world.flags["writes-confirm"] == "replicas" {
-            survivalJudge = SurvivalJudge(world)
+            survivalJudge = SurvivalJudge(world, proxy)
             world.judge.term = { [unowned proxy] in proxy.pool.context.routes.term }
             // After a reload, commands still go to the same master while the new watch has adopted none.
             var adopted: Endpoint?
@@ -139,7 +136,7 @@ final class Storm {
     /// Draws the settings by which an instance acts.
     private static func actions(drawnBy random: inout SeededGenerator) -> [String: String] {
         [
-            "failover-leader": random.chance(35) ? "mastergate" : "redis", "failover-empty-master": random.chance(25) ? "replace" : "serve",
+            "failover-leader": random.chance(35) ? "mastergate" : "redis", "failover-empty-master": random.chance(25) ? "serve" : "replace",
             "writes-confirm": random.chance(25) ? "replicas" : "none",
         ]
     }
@@ -158,6 +155,9 @@ final class Storm {
         if features.chance(30) {
             timeline.after(features.number(200...Self.stormMilliseconds - 1)) { [self] in inflict(.pause, for: 800) }
         }
+        let haveAppendOnlyFiles = features.chance(50)
+        for server in world.servers { server.hasAppendOnlyFile = haveAppendOnlyFiles }
+        if survivalJudge != nil, features.chance(50) { planQuickReturn() }
         timeline.run(for: Self.stormMilliseconds)
         heal()
         let failure = awaitRecovery()
@@ -165,7 +165,7 @@ final class Storm {
         var violations = watchJudge.violations + world.judge.verdict(on: world.clients)
         violations += holdJudge.violations + pageViolations
         violations += departureJudge.violations
-        violations += survivalJudge?.verdict(faultCount: faults.filter(\.endangersData).map(\.weight).reduce(0, +)) ?? []
+        violations += survivalJudge?.verdict() ?? []
         if failure == nil {
             for client in crowd.clients {
                 crowd.leave(client)
@@ -174,6 +174,19 @@ final class Storm {
             connectionJudge.awaitEmptiness()
         }
         return (failure.map { [$0] } ?? []) + violations + connectionJudge.violations
+    }
+
+    /// Has the sentinels go back to a master that they have just replaced, and not yet made a replica. It may have restarted in between.
+    private func planQuickReturn() {
+        let (stayMilliseconds, restarts) = (features.number(400...3000), features.chance(30))
+        timeline.after(features.number(200...Self.stormMilliseconds - stayMilliseconds - 1)) { [self] in
+            guard let former = world.rightMaster else { return }
+            timeline.note("fault: a quick return to \(former.host.label)")
+            faults.append(.forcedFailover)
+            world.sentinels[0].forceFailover()
+            if restarts { timeline.after(stayMilliseconds - 100) { former.restart(from: former.data) } }
+            timeline.after(stayMilliseconds) { [world] in world.sentinels[1].forceFailover(preferring: former.endpoint) }
+        }
     }
 
     /// Starts another instance without clients at some moment. That instance acts by settings of its own, and dies at some moment.
