@@ -7,9 +7,10 @@ kustomize (of kubectl) for each overlay as a whole, and helm for the chart with 
 kubernetes-validate --strict, checkov and the rules below; promtool for alert rules and their tests,
 `mastergate check-config` for the configuration in the ConfigMap, systemd-analyze for the units.
 """
-import glob, os, re, shutil, subprocess
+import glob, json, os, re, shutil, subprocess
 
 import pytest
+import yaml
 from environments import environment
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
@@ -203,6 +204,70 @@ def test_chart_twice_and_on_an_old_kubernetes(folder):
     put_together(folder, 'helm-two-releases', rendered('one', *values), rendered('two', *values))
     old = rendered('mastergate', '--kube-version', '1.20', *values).stdout
     report('helm template for Kubernetes 1.20', ['no ' + kind for kind in ('policy/v1beta1', 'autoscaling/v2beta2', 'batch/v1beta1') if kind not in old])
+
+
+def everything(**changes):
+    with open(os.path.join(CHART, 'ci', 'everything.yaml')) as file:
+        return dict(yaml.safe_load(file), **changes)
+
+
+def parent_chart(folder, copies):
+    """Writes a chart that depends on ours under each alias of `copies`, with these values. Returns the command that renders it."""
+    shutil.copytree(CHART, folder / 'charts' / 'mastergate')
+    dependencies = [{'name': 'mastergate', 'version': '*', 'alias': alias} for alias in copies]
+    (folder / 'Chart.yaml').write_text(json.dumps({'apiVersion': 'v2', 'name': folder.name, 'version': '1.0.0', 'dependencies': dependencies}))
+    (folder / 'values.yaml').write_text(json.dumps(copies))
+    return [HELM, 'template', 'shop', folder]
+
+
+def mappings(node):
+    """All mappings of a document, however deep."""
+    if isinstance(node, dict):
+        yield node
+        node = list(node.values())
+    if isinstance(node, list):
+        for child in node:
+            yield from mappings(child)
+
+
+@pytest.mark.parametrize('aliases', [('cache', 'mastergate'), ('no', '123'), ('_a_', '-a-'), ('a' * 70, 'a' * 71)])
+def test_copies_of_the_chart_select_their_own_pods(aliases, tmp_path):
+    copies = {alias: everything(fullnameOverride=name, affinity={}) for alias, name in zip(aliases, ('one', 'two'))}
+    found = {'one': set(), 'two': set()}
+    for document in filter(None, yaml.safe_load_all(check('helm template', parent_chart(tmp_path, copies)))):
+        for labels in mappings(document):
+            if 'app.kubernetes.io/instance' in labels:
+                assert all(re.fullmatch(r'[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?', value) for value in labels.values()), labels
+                found[document['metadata']['name'][:3]].add(labels['app.kubernetes.io/name'])
+    assert len(found['one']) == len(found['two']) == 1 and found['one'] != found['two']
+
+
+@pytest.mark.parametrize('names, shared', [(('', ''), 'shop-mastergate'), (('a', 'a-redis'), 'a-redis'), (('a' * 44, 'a' * 45), 'a' * 43)])
+def test_copies_of_the_chart_share_no_name(names, shared, tmp_path):
+    copies = {alias: everything(fullnameOverride=name) for alias, name in zip(('cache', 'sessions'), names)}
+    result = subprocess.run(parent_chart(tmp_path, copies), capture_output=True, text=True)
+    assert result.returncode and 'would share the name %s:' % shared in result.stderr
+
+
+def test_copies_of_the_chart_in_two_dependencies_need_aliases(tmp_path):
+    for name in ('one', 'two'):
+        parent_chart(tmp_path / 'charts' / name, {'mastergate': everything(fullnameOverride=name)})
+    (tmp_path / 'Chart.yaml').write_text('{apiVersion: v2, name: shop, version: 1.0.0}')
+    result = subprocess.run([HELM, 'template', 'shop', tmp_path], capture_output=True, text=True)
+    assert result.returncode and 'give each an alias' in result.stderr
+
+
+@pytest.mark.parametrize('label, is_refused', [('mastergate', True), ('cache', False)])
+def test_an_alias_keeps_its_names_and_is_not_upgraded_by_halves(label, is_refused, tmp_path):
+    command = parent_chart(tmp_path, {'cache': {'redis': {'enabled': True}}})
+    # In the place of a cluster's answer.
+    labels = {'app.kubernetes.io/name': label, 'app.kubernetes.io/instance': 'shop', 'app.kubernetes.io/component': 'redis'}
+    answer = '(fromJson `%s`)' % json.dumps({'spec': {'selector': {'matchLabels': labels}}})
+    helpers = tmp_path / 'charts/mastergate/templates/_helpers.tpl'
+    helpers.write_text(helpers.read_text().replace('(lookup "apps/v1" $kind $.Release.Namespace (print $name $ending))', answer))
+    result = subprocess.run(command, capture_output=True, text=True)
+    assert ('delete statefulset/shop-mastergate-redis' in result.stderr) == is_refused
+    assert ('name: shop-mastergate-passwords' in result.stdout) != is_refused
 
 
 @pytest.mark.parametrize('values, words', REFUSED)

@@ -175,4 +175,5 @@ serviceAccountName: ""
 # OpenShift chooses the users of pods itself.
 openshift: false
 clusterDomain: cluster.local
+# The name of the service, with which all other names begin. Copies of this chart in one release need different ones.
 fullnameOverride: ""

@@ -5,10 +5,22 @@
 {{- $name | trunc 43 | trimSuffix "-" }}
 {{- end }}
 
+{{/* A text as the value of a label. One that has to be changed for that gets a hash, so that different texts stay different. */}}
+{{- define "mastergate.label" -}}
+{{- if regexMatch "^[A-Za-z0-9]([A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$" . }}{{ . }}
+{{- else }}{{ printf "%s-%s" (regexReplaceAll "[^A-Za-z0-9._-]" . "_" | trunc 54) (sha256sum . | trunc 8) | trimAll "._-" }}
+{{- end }}
+{{- end }}
+
+{{/* The labels of all pods of this copy of the chart. In a parent chart, .Chart.Name is the alias. */}}
+{{- define "mastergate.copy" -}}
+app.kubernetes.io/name: {{ include "mastergate.label" .Chart.Name | quote }}
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
 {{/* The labels by which pods are found. They never change. */}}
 {{- define "mastergate.selector" -}}
-app.kubernetes.io/name: mastergate
-app.kubernetes.io/instance: {{ .root.Release.Name }}
+{{ include "mastergate.copy" .root }}
 app.kubernetes.io/component: {{ .component }}
 {{- end }}
 
@@ -17,7 +29,7 @@ labels:
   {{- include "mastergate.selector" . | nindent 2 }}
   app.kubernetes.io/version: {{ .root.Chart.AppVersion | quote }}
   app.kubernetes.io/managed-by: {{ .root.Release.Service }}
-  helm.sh/chart: {{ printf "%s-%s" .root.Chart.Name .root.Chart.Version | replace "+" "_" }}
+  helm.sh/chart: {{ include "mastergate.label" (printf "%s-%s" .root.Chart.Name .root.Chart.Version | replace "+" "_") | quote }}
   {{- with merge (dict) (.labels | default dict) .root.Values.labels }}
   {{- toYaml . | nindent 2 }}
   {{- end }}
@@ -174,8 +186,57 @@ capabilities: {drop: [ALL]}
 {{- range $i := until (int .count) }}{{ if $i }} {{ end }}{{ $.name }}-{{ $i }}.{{ $.name }}{{ end }}
 {{- end }}
 
+{{/*
+Copies of the chart in one release may share neither a name nor their labels. A chart cannot see the values of another, but all get the
+same .Release, so each notes there what it has taken.
+*/}}
+{{- define "mastergate.checkCopies" -}}
+{{- $name := include "mastergate.name" . }}
+{{- $own := dir .Template.BasePath }}
+{{- if not (hasKey .Release "mastergateCopies") }}{{ $_ := set .Release "mastergateCopies" (dict "names" dict "labels" dict) }}{{ end }}
+{{- $taken := .Release.mastergateCopies }}
+{{- $other := get $taken.labels .Chart.Name | default $own }}
+{{- if ne $other $own }}{{ fail (printf "%s and %s would select each other's pods: give each an alias of its own" $other $own) }}{{ end }}
+{{- $_ := set $taken.labels .Chart.Name $own }}
+{{- /* The endings of objects of a kind that also has one without an ending. */}}
+{{- $v := .Values }}
+{{- range $ending, $exists := dict "" true "-admin" true "-replicas" $v.replicas.enabled "-redis" $v.redis.enabled "-sentinel" $v.redis.enabled "-backup" $v.backup.enabled }}
+{{- if $exists }}
+{{- $object := print $name $ending }}
+{{- $other := get $taken.names $object | default $own }}
+{{- if ne $other $own }}{{ fail (printf "%s and %s would share the name %s: give one of them another fullnameOverride" $other $own $object) }}{{ end }}
+{{- $_ := set $taken.names $object $own }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
+Up to 0.9.0 the selectors had no alias. Kubernetes cannot change that of a workload, and Helm would find that out only after it had changed
+those of the Services, which would then lead nowhere.
+*/}}
+{{- define "mastergate.checkSelectors" -}}
+{{- if ne .Chart.Name "mastergate" }}
+{{- $name := include "mastergate.name" . }}
+{{- $former := list }}
+{{- range $ending, $kind := dict "" "Deployment" "-replicas" "Deployment" "-redis" "StatefulSet" "-sentinel" "StatefulSet" }}
+{{- $labels := dig "spec" "selector" "matchLabels" dict (lookup "apps/v1" $kind $.Release.Namespace (print $name $ending)) }}
+{{- if and (eq (get $labels "app.kubernetes.io/name") "mastergate") (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) }}
+{{- /* An object of that name may belong to a copy without an alias. */}}
+{{- if eq (get $labels "app.kubernetes.io/component") (trimPrefix "-" $ending | default "mastergate") }}
+{{- $former = append $former (printf "%s/%s%s" (lower $kind) $name $ending) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if $former }}
+{{- fail (printf "the alias %s is now part of the selectors, which Kubernetes cannot change. Delete the workloads, and upgrade again; the claims and passwords stay, and clients are not served in between: kubectl -n %s delete %s" .Chart.Name .Release.Namespace (join " " $former)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
 {{/* What contradicts itself is refused here, before anything changes in the cluster. */}}
 {{- define "mastergate.check" -}}
+{{- include "mastergate.checkCopies" . }}
+{{- include "mastergate.checkSelectors" . }}
 {{- $v := .Values }}
 {{- $places := 0 }}
 {{- range list $v.sentinel.addresses $v.cluster $v.upstream $v.redis.enabled }}{{ if . }}{{ $places = add1 $places }}{{ end }}{{ end }}

@@ -71,8 +71,7 @@ spec:
     - from:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: mastergate
-              app.kubernetes.io/instance: {{ $.Release.Name }}
+              {{- include "mastergate.copy" $ | nindent 14 }}
       ports:
         - {port: {{ ternary 6379 26379 (eq $part "redis") }}}
     {{- if and (eq $part "redis") $v.redis.exporter.enabled }}
@@ -91,8 +90,7 @@ spec:
     - to:
         - podSelector:
             matchLabels:
-              app.kubernetes.io/name: mastergate
-              app.kubernetes.io/instance: {{ $.Release.Name }}
+              {{- include "mastergate.copy" $ | nindent 14 }}
       ports:
         - {port: 6379}
         - {port: 26379}
