@@ -37,6 +37,7 @@ REFUSED = [
     (['cluster={a:1}', 'passwords.redis.value=a', 'backup.enabled=true'], 'cannot copy a Redis Cluster'),
     (['redis.enabled=true', 'passwords.redis.value=a b'], 'letters, digits'),
     (['upstream={a:1}', 'passwords.redis.value=a', 'passwords.redis.secret=b'], 'take one away'),
+    (['upstream={a:1}', 'passwords.redis.value=secret '], 'begins or ends with a blank'),
     (['upstream={a:1}', 'service.type=LoadBalancer'], 'needs a password'),
     (['upstream={a:1}', 'httpRoute.enabled=true'], 'needs httpRoute.parentRefs'),
     (['upstream={a:1}', 'httpRoute.enabled=true', 'httpRoute.parentRefs[0].name=a'], 'needs a password'),
@@ -267,7 +268,36 @@ def test_an_alias_keeps_its_names_and_is_not_upgraded_by_halves(label, is_refuse
     helpers.write_text(helpers.read_text().replace('(lookup "apps/v1" $kind $.Release.Namespace (print $name $ending))', answer))
     result = subprocess.run(command, capture_output=True, text=True)
     assert ('delete statefulset/shop-mastergate-redis' in result.stderr) == is_refused
-    assert ('name: shop-mastergate-passwords' in result.stdout) != is_refused
+    assert ('shop-mastergate-passwords' in result.stdout) != is_refused
+
+
+@pytest.mark.parametrize('word', ['123', 'off', 'null'])
+def test_text_stays_text_in_the_chart(word, tmp_path):
+    def objects(text):
+        values = everything(
+            fullnameOverride=text, serviceAccountName=text, priorityClassName=text, clusterDomain=text,
+            passwords={'clients': {'secret': text, 'key': text}}, tls={'secret': text},
+            redis={'enabled': True, 'exporter': {'enabled': True}, 'storage': {'class': text}, 'priorityClassName': text},
+            backup={'enabled': True, 'storage': {'class': text}}, service={'type': 'LoadBalancer', 'loadBalancerClass': text},
+            ingress={'enabled': True, 'className': text, 'hosts': [text], 'tlsSecret': text}, serviceMonitor={'enabled': True, 'interval': text},
+            networkPolicy=dict.fromkeys(['ingressNamespace', 'gatewayNamespace', 'monitoringNamespace'], text))
+        (tmp_path / 'values.json').write_text(json.dumps(values))
+        output = check('helm template', [HELM, 'template', text, CHART, '--namespace', text, '-f', tmp_path / 'values.json'])
+        return [mapping for document in yaml.safe_load_all(output) for mapping in mappings(document)]
+
+    def fields_with(text):
+        return sorted(key for mapping in objects(text) for key, value in mapping.items() if value == text)
+
+    assert fields_with(word) == fields_with('plain')
+
+
+@pytest.mark.parametrize('password', ['-n', '-e'])
+def test_a_password_is_no_option_of_echo(password, tmp_path):
+    (tmp_path / 'secret').write_text(password)
+    script = '. k8s/base/scripts/passwords.sh; known=$(passwords_of redis "$DATA/secret"); accepting "$known"; password_for_others "$known" 6379'
+    for shell in ('sh', 'bash'):
+        output = check(shell, [shell, '-c', script], cwd=ROOT, env=dict(os.environ, DATA=str(tmp_path)))
+        assert output == 'user default on ~* &* +@all >%s\n%s\n' % (password, password)
 
 
 @pytest.mark.parametrize('values, words', REFUSED)

@@ -55,7 +55,9 @@ passwords_of() {
         since=$now
         (umask 077 && echo "$current $former $since" >"$memory.new") && mv "$memory.new" "$memory"
     fi
-    if [ "$former" != - ] && [ $((now - since)) -lt "$PASSWORD_OVERLAP" ]; then echo "$current $former"; else echo "$current"; fi
+    if [ "$former" != - ] && [ $((now - since)) -lt "$PASSWORD_OVERLAP" ]; then current="$current $former"; fi
+    # echo would take the password -n for an option.
+    printf '%s\n' "$current"
 }
 
 # is_refused PASSWORD PORT HOST...: whether any of them knows the password not yet. Who does not answer learns it at its start.
@@ -75,7 +77,7 @@ password_for_others() {
     shift
     for password in $candidates; do
         if [ "$password" = "${candidates##* }" ] || ! is_refused "$password" "$@"; then
-            echo "$password"
+            printf '%s\n' "$password"
             return
         fi
     done

@@ -48,6 +48,7 @@ backup:
   memory: 512Mi
 
 # Each password either as text (value) or in a Secret of yours (secret, key). One that changes is taken over without a restart.
+# Line breaks around a value are dropped. Blanks around it are refused: such a password needs a Secret.
 passwords:
   # What Mastergate shows to Redis. With redis.enabled, what is missing here is made up and kept; `helm template` and Argo CD cannot
   # see what was made up before, and need all three.

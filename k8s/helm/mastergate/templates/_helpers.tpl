@@ -44,7 +44,7 @@ annotations:
 automountServiceAccountToken: false
 enableServiceLinks: false
 {{- with .root.Values.serviceAccountName }}
-serviceAccountName: {{ . }}
+serviceAccountName: {{ . | quote }}
 {{- end }}
 {{- with .root.Values.imagePullSecrets }}
 imagePullSecrets:
@@ -60,7 +60,7 @@ securityContext:
   {{- end }}
   seccompProfile: {type: RuntimeDefault}
 {{- with .values.priorityClassName }}
-priorityClassName: {{ . }}
+priorityClassName: {{ . | quote }}
 {{- end }}
 {{- with .values.nodeSelector }}
 nodeSelector:
@@ -123,11 +123,11 @@ capabilities: {drop: [ALL]}
     sources:
       {{- range $name := .names }}
       {{- with index $passwords $name }}
-      - secret: {name: {{ .secret }}, items: [{key: {{ .key }}, path: {{ $name }}}]}
+      - secret: {name: {{ .secret | quote }}, items: [{key: {{ .key | quote }}, path: {{ $name | quote }}}]}
       {{- end }}
       {{- end }}
       {{- with include "mastergate.tlsSecret" .root }}
-      - secret: {name: {{ . }}}
+      - secret: {name: {{ . | quote }}}
       {{- end }}
 {{- end }}
 
@@ -245,6 +245,10 @@ those of the Services, which would then lead nowhere.
 {{- end }}
 {{- range $name, $p := $v.passwords }}
 {{- if and $p.value $p.secret }}{{ fail (printf "passwords.%s has both a value and a secret: take one away" $name) }}{{ end }}
+{{- /* Up to 0.9.0 they were removed, so keeping them would change the password of an installation. */}}
+{{- if ne (trim ($p.value | default "")) (trimAll "\r\n" ($p.value | default "")) }}
+{{- fail (printf "passwords.%s.value begins or ends with a blank. Remove it: that keeps the password of an existing installation. If it is part of the password, use passwords.%s.secret" $name $name) }}
+{{- end }}
 {{- if and $v.redis.enabled $p.value (ne $name "clients") (not (regexMatch "^[A-Za-z0-9._~@%^+=:,/-]+$" (trim $p.value))) }}
 {{- fail (printf "passwords.%s: with redis.enabled it may hold letters, digits and . _ ~ @ %% ^ + = : , / - alone" $name) }}
 {{- end }}

@@ -24,10 +24,10 @@ metadata:
 spec:
   accessModes: [ReadWriteOnce]
   {{- with $v.storage.class }}
-  storageClassName: {{ . }}
+  storageClassName: {{ . | quote }}
   {{- end }}
   resources:
-    requests: {storage: {{ $v.storage.size }}}
+    requests: {storage: {{ $v.storage.size | toJson }}}
 {{- range $job := list "backup" "restore" }}
 {{- $restores := eq $job "restore" }}
 ---
@@ -58,7 +58,7 @@ spec:
               imagePullPolicy: IfNotPresent
               command: [sh, /scripts/{{ $job }}.sh]
               env:
-                - {name: HOST, value: {{ $name }}}
+                - {name: HOST, value: {{ $name | quote }}}
                 - {name: PORT, value: {{ $.Values.service.ports.redis | quote }}}
                 - {name: PASSWORD_FILE, value: /run/secrets/redis/clients}
                 {{- if include "mastergate.tlsSecret" $ }}
@@ -75,7 +75,7 @@ spec:
                 {{- end }}
               resources:
                 requests: {cpu: 50m, memory: 64Mi, ephemeral-storage: 16Mi}
-                limits: {cpu: "1", memory: {{ $v.memory }}, ephemeral-storage: 64Mi}
+                limits: {cpu: "1", memory: {{ $v.memory | toJson }}, ephemeral-storage: 64Mi}
               securityContext:
                 {{- include "mastergate.container" $ | nindent 16 }}
               volumeMounts:

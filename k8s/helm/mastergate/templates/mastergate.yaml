@@ -19,7 +19,7 @@ data:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $own }}
+  name: {{ $own | quote }}
   {{- include "mastergate.metadata" (merge (dict "annotations" $service.annotations) $part) | nindent 2 }}
 spec:
   type: {{ $service.type }}
@@ -28,7 +28,7 @@ spec:
   {{- end }}
   {{- if eq $service.type "LoadBalancer" }}
   {{- with $service.loadBalancerClass }}
-  loadBalancerClass: {{ . }}
+  loadBalancerClass: {{ . | quote }}
   {{- end }}
   {{- with $service.loadBalancerSourceRanges }}
   loadBalancerSourceRanges:
@@ -53,7 +53,7 @@ spec:
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: {{ $own }}
+  name: {{ $own | quote }}
   {{- include "mastergate.metadata" $part | nindent 2 }}
 spec:
   {{- if $replicas }}
@@ -86,7 +86,7 @@ spec:
       terminationGracePeriodSeconds: {{ add $.Values.drainSeconds 15 }}
       containers:
         - name: mastergate
-          image: "{{ $.Values.image.repository }}:{{ $.Values.image.tag | default $.Chart.AppVersion }}"
+          image: {{ printf "%s:%s" $.Values.image.repository ($.Values.image.tag | default $.Chart.AppVersion) | quote }}
           imagePullPolicy: {{ $.Values.image.pullPolicy }}
           args:
             - run
@@ -94,7 +94,7 @@ spec:
             - /etc/mastergate/mastergate.yaml
             {{- if $speaksSentinel }}
             - --listen-sentinel=:26379
-            - --listen-announce={{ $.Values.sentinelPort.announce | default (printf "%s.%s:%v" $name $.Release.Namespace $service.ports.redis) }}
+            - {{ $.Values.sentinelPort.announce | default (printf "%s.%s:%v" $name $.Release.Namespace $service.ports.redis) | print "--listen-announce=" | quote }}
             {{- end }}
             {{- if and $.Values.confirmWrites (not $replicas) }}
             - --writes-confirm=replicas
@@ -166,7 +166,7 @@ spec:
 apiVersion: {{ ternary "policy/v1" "policy/v1beta1" (semverCompare ">=1.21-0" $.Capabilities.KubeVersion.Version) }}
 kind: PodDisruptionBudget
 metadata:
-  name: {{ $own }}
+  name: {{ $own | quote }}
   {{- include "mastergate.metadata" $part | nindent 2 }}
 spec:
   maxUnavailable: {{ $.Values.podDisruptionBudget.maxUnavailable }}
@@ -195,10 +195,10 @@ spec:
 apiVersion: {{ ternary "autoscaling/v2" "autoscaling/v2beta2" (semverCompare ">=1.23-0" .Capabilities.KubeVersion.Version) }}
 kind: HorizontalPodAutoscaler
 metadata:
-  name: {{ $name }}
+  name: {{ $name | quote }}
   {{- include "mastergate.metadata" $main | nindent 2 }}
 spec:
-  scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: {{ $name }}}
+  scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: {{ $name | quote }}}
   minReplicas: {{ .Values.autoscaling.minReplicas }}
   maxReplicas: {{ .Values.autoscaling.maxReplicas }}
   metrics:
@@ -218,16 +218,16 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
-  name: {{ $name }}
+  name: {{ $name | quote }}
   {{- $tls := ternary (dict "nginx.ingress.kubernetes.io/backend-protocol" "HTTPS") dict (ne (include "mastergate.tlsSecret" .) "") }}
   {{- include "mastergate.metadata" (merge (dict "annotations" (merge (dict) .Values.ingress.annotations $tls)) $main) | nindent 2 }}
 spec:
   {{- with .Values.ingress.className }}
-  ingressClassName: {{ . }}
+  ingressClassName: {{ . | quote }}
   {{- end }}
   {{- with .Values.ingress.tlsSecret }}
   tls:
-    - secretName: {{ . }}
+    - secretName: {{ . | quote }}
       hosts:
         {{- toYaml $.Values.ingress.hosts | nindent 8 }}
   {{- end }}
@@ -239,7 +239,7 @@ spec:
           - path: /
             pathType: Prefix
             backend:
-              service: {name: {{ $name }}, port: {name: http}}
+              service: {name: {{ $name | quote }}, port: {name: http}}
     {{- end }}
 {{- end }}
 {{- if (.Values.httpRoute).enabled }}
@@ -247,7 +247,7 @@ spec:
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
 metadata:
-  name: {{ $name }}
+  name: {{ $name | quote }}
   {{- include "mastergate.metadata" $main | nindent 2 }}
 spec:
   parentRefs:
@@ -258,7 +258,7 @@ spec:
   {{- end }}
   rules:
     - backendRefs:
-        - {name: {{ $name }}, port: {{ .Values.service.ports.http }}}
+        - {name: {{ $name | quote }}, port: {{ .Values.service.ports.http }}}
       # Streams of events and commands that block last long.
       timeouts: {request: 0s}
 {{- if include "mastergate.tlsSecret" . }}
@@ -266,13 +266,13 @@ spec:
 apiVersion: gateway.networking.k8s.io/v1
 kind: BackendTLSPolicy
 metadata:
-  name: {{ $name }}
+  name: {{ $name | quote }}
   {{- include "mastergate.metadata" $main | nindent 2 }}
 spec:
   targetRefs:
-    - {group: "", kind: Service, name: {{ $name }}, sectionName: http}
+    - {group: "", kind: Service, name: {{ $name | quote }}, sectionName: http}
   validation:
-    hostname: {{ $name }}
+    hostname: {{ $name | quote }}
     caCertificateRefs:
       - {group: "", kind: ConfigMap, name: {{ .Values.httpRoute.caConfigMap | quote }}}
 {{- end }}

@@ -3,14 +3,14 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ $name }}
+  name: {{ $name | quote }}
   {{- include "mastergate.metadata" (dict "root" . "component" "mastergate" "labels" .Values.serviceMonitor.labels) | nindent 2 }}
 spec:
   selector:
     matchLabels:
       {{- include "mastergate.selector" (dict "root" . "component" "admin") | nindent 6 }}
   endpoints:
-    - {port: admin, path: /metrics, interval: {{ .Values.serviceMonitor.interval }}}
+    - {port: admin, path: /metrics, interval: {{ .Values.serviceMonitor.interval | quote }}}
 {{- if and .Values.redis.enabled .Values.redis.exporter.enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -23,7 +23,7 @@ spec:
     matchLabels:
       {{- include "mastergate.selector" (dict "root" . "component" "redis") | nindent 6 }}
   podMetricsEndpoints:
-    - {port: metrics, interval: {{ .Values.serviceMonitor.interval }}}
+    - {port: metrics, interval: {{ .Values.serviceMonitor.interval | quote }}}
 {{- end }}
 {{- end }}
 {{- if .Values.prometheusRule.enabled }}
@@ -31,7 +31,7 @@ spec:
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
-  name: {{ $name }}
+  name: {{ $name | quote }}
   {{- include "mastergate.metadata" (dict "root" . "component" "mastergate" "labels" .Values.prometheusRule.labels) | nindent 2 }}
 spec:
   groups:

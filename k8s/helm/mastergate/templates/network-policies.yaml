@@ -8,7 +8,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ ternary $name (printf "%s-%s" $name $part) (eq $part "mastergate") }}
+  name: {{ ternary $name (printf "%s-%s" $name $part) (eq $part "mastergate") | quote }}
   {{- include "mastergate.metadata" (dict "root" $ "component" $part) | nindent 2 }}
 spec:
   podSelector:
@@ -33,20 +33,20 @@ spec:
         {{- end }}
     - from:
         - namespaceSelector:
-            matchLabels: {kubernetes.io/metadata.name: {{ $v.networkPolicy.monitoringNamespace }}}
+            matchLabels: {kubernetes.io/metadata.name: {{ $v.networkPolicy.monitoringNamespace | quote }}}
       ports:
         - {port: 9379}
     {{- if ($v.httpRoute).enabled }}
     - from:
         - namespaceSelector:
-            matchLabels: {kubernetes.io/metadata.name: {{ $v.networkPolicy.gatewayNamespace | default "gateway" }}}
+            matchLabels: {kubernetes.io/metadata.name: {{ $v.networkPolicy.gatewayNamespace | default "gateway" | quote }}}
       ports:
         - {port: 7379}
     {{- end }}
     {{- if $v.ingress.enabled }}
     - from:
         - namespaceSelector:
-            matchLabels: {kubernetes.io/metadata.name: {{ $v.networkPolicy.ingressNamespace }}}
+            matchLabels: {kubernetes.io/metadata.name: {{ $v.networkPolicy.ingressNamespace | quote }}}
       ports:
         - {port: 7379}
     {{- end }}
@@ -77,7 +77,7 @@ spec:
     {{- if and (eq $part "redis") $v.redis.exporter.enabled }}
     - from:
         - namespaceSelector:
-            matchLabels: {kubernetes.io/metadata.name: {{ $v.networkPolicy.monitoringNamespace }}}
+            matchLabels: {kubernetes.io/metadata.name: {{ $v.networkPolicy.monitoringNamespace | quote }}}
       ports:
         - {port: 9121}
     {{- end }}

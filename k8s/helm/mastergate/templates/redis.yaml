@@ -24,7 +24,7 @@ data:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ $own }}
+  name: {{ $own | quote }}
   {{- include "mastergate.metadata" $part | nindent 2 }}
 spec:
   clusterIP: None
@@ -38,10 +38,10 @@ spec:
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ $own }}
+  name: {{ $own | quote }}
   {{- include "mastergate.metadata" $part | nindent 2 }}
 spec:
-  serviceName: {{ $own }}
+  serviceName: {{ $own | quote }}
   replicas: {{ ternary $v.servers $v.sentinels $isServer }}
   # All at once: after an outage the last master may be any of them.
   podManagementPolicy: Parallel
@@ -77,10 +77,10 @@ spec:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - {name: SELF, value: $(POD_NAME).{{ $own }}}
-            - {name: DOMAIN, value: .{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}.}
+            - {name: DOMAIN, value: {{ printf ".%s.svc.%s." $.Release.Namespace $.Values.clusterDomain | quote }}}
             - {name: MASTER_NAME, value: {{ $.Values.sentinel.masterName | quote }}}
-            - {name: SERVERS, value: {{ include "mastergate.pods" (dict "name" (printf "%s-redis" $name) "count" $v.servers) }}}
-            - {name: SENTINELS, value: {{ include "mastergate.pods" (dict "name" (printf "%s-sentinel" $name) "count" $v.sentinels) }}}
+            - {name: SERVERS, value: {{ include "mastergate.pods" (dict "name" (printf "%s-redis" $name) "count" $v.servers) | quote }}}
+            - {name: SENTINELS, value: {{ include "mastergate.pods" (dict "name" (printf "%s-sentinel" $name) "count" $v.sentinels) | quote }}}
             - {name: START_WAIT, value: "60"}
             - {name: PASSWORD_OVERLAP, value: "600"}
             - {name: DOWN_AFTER, value: {{ $v.downAfter | int | quote }}}
@@ -189,15 +189,15 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with $v.storage.class }}
-        storageClassName: {{ . }}
+        storageClassName: {{ . | quote }}
         {{- end }}
         resources:
-          requests: {storage: {{ ternary $v.storage.servers $v.storage.sentinels $isServer }}}
+          requests: {storage: {{ ternary $v.storage.servers $v.storage.sentinels $isServer | toJson }}}
 ---
 apiVersion: {{ ternary "policy/v1" "policy/v1beta1" (semverCompare ">=1.21-0" $.Capabilities.KubeVersion.Version) }}
 kind: PodDisruptionBudget
 metadata:
-  name: {{ $own }}
+  name: {{ $own | quote }}
   {{- include "mastergate.metadata" $part | nindent 2 }}
 spec:
   maxUnavailable: 1

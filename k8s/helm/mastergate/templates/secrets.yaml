@@ -12,7 +12,7 @@
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ $name }}
+  name: {{ $name | quote }}
   {{- /* The volumes outlast the release, so the passwords do too: a later installation finds them. */}}
   {{- $annotations := ternary (dict "helm.sh/resource-policy" "keep") (dict) .Values.redis.enabled }}
   {{- include "mastergate.metadata" (dict "root" . "component" "mastergate" "annotations" $annotations) | nindent 2 }}
@@ -31,10 +31,10 @@ data:
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
-  name: {{ $full }}
+  name: {{ $full | quote }}
   {{- include "mastergate.metadata" (dict "root" . "component" "mastergate") | nindent 2 }}
 spec:
-  secretName: {{ include "mastergate.tlsSecret" . }}
+  secretName: {{ include "mastergate.tlsSecret" . | quote }}
   dnsNames:
     {{- concat $names .Values.tls.names | toYaml | nindent 4 }}
   privateKey: {algorithm: ECDSA, size: 256, rotationPolicy: Always}
