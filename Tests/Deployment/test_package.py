@@ -295,6 +295,8 @@ def systemd_scenarios(system, folder):
     wait('the end of the old one', lambda: not is_alive(old))
     print('systemd: the socket starts it, with a password; upgraded while %d clients came, all served' % clients.finish(), flush=True)
 
+    refused_upgrade(system, main_process)
+
     new = main_process()
     write(CONFIGURATION, read(CONFIGURATION) + 'client: {password: "file:/run/credentials/mastergate.service/clients"}\n')
     for password in ('first', 'second'):
@@ -310,6 +312,31 @@ def systemd_scenarios(system, folder):
     system('dpkg --purge mastergate')
     check_purged()
     print('systemd: removing it stops it; purged, nothing is left', flush=True)
+
+
+def refused_upgrade(system, main_process):
+    """The mistake is in a file of variables, which only the service reads."""
+    drop_in = '/etc/systemd/system/mastergate.service.d'
+    os.makedirs(path(drop_in))
+    write(drop_in + '/variables.conf', '[Service]\nEnvironmentFile=/etc/default/mastergate\n')
+    write('/etc/default/mastergate', 'MASTERGATE_THREADS=many\n')
+    old = main_process()
+    clients = Clients()
+    said = system('dpkg --force-confdef --force-confold --install /next.deb')
+    assert 'MASTERGATE_THREADS' in said and 'will NOT START' in said and 'dpkg-reconfigure mastergate' in said, said
+    assert system('dpkg --audit') == ''
+    check_served()
+    assert main_process() == old
+
+    write('/etc/default/mastergate', 'MASTERGATE_THREADS=2\n')
+    said = system('dpkg-reconfigure mastergate')
+    assert 'ok' in said.splitlines() and 'NOT START' not in said, said
+    wait('the new program', lambda: main_process() not in (old, '0'))
+    wait('the end of the old one', lambda: system('kill -0 %s 2>/dev/null || echo gone' % old) == 'gone')
+    shutil.rmtree(path(drop_in))
+    os.remove(path('/etc/default/mastergate'))
+    system('systemctl daemon-reload')
+    print('systemd: the old program serves until a refused configuration is corrected; %d clients were served' % clients.finish(), flush=True)
 
 
 def check_purged():
