@@ -60,20 +60,19 @@ passwords:
 
 # Any other setting of Mastergate, as in its configuration file (`mastergate run --help-all`). Behind an ingress, for example:
 #   http:
-#     # The network of your pods, with those of the controller in it.
+#     # The network of your pods, with those of the controller in it. Where an allowlist or an ip= rule
+#     # limits clients, a request that any other proxy has forwarded gets 403.
 #     trusted_proxies: [10.0.0.0/8]
 #     forwarded_header: x-forwarded-for
-#     # Who may come by the ingress. The controller must see the clients' own addresses.
+#     # Who may come by the ingress; by default those of the allowlist. The controller must see the clients' own addresses.
 #     forwarded_allow: [192.168.0.0/16]
 #     # Only pods that connect directly may run administrative commands.
 #     # Leave the second rule out if clients from outside reach the service below with
 #     # the externalTrafficPolicy Cluster: they connect directly too, with a node's address.
 #     acl: ["+* -@admin -flushall -flushdb -swapdb -config -acl", "direct=10.0.0.0/8 +*"]
 #     token_rights: narrow
-#   client:
-#     # A pod that connects directly looks like a controller that names no client, which causes a warning.
-#     # Leave this out if no pod connects directly.
-#     accepted_gaps: [http.trusted_proxies]
+# Without a password, the chart sets client.allow to the private networks. With any allowlist, proxy_protocol needs proxy_protocol_from.
+# It also sets admin.commands_allow to loopback, so commands inside the pod need no admin.token.
 settings: {}
 extraArgs: []
 extraEnv: []
