@@ -2,9 +2,9 @@ import Bytes
 
 /// Decides whether a master may be on the losing side of a partition (`sentinel.on_quorum_loss: protect`). Pure: it receives the time.
 ///
-///     in touch ──no majority answers, and a replica that could be promoted is lost──▶ cut off
-///        ▲                                                                               │
-///        └──────────────a majority backs the master, or no such replica is lost──────────┘
+///     in touch ──no majority reaches it, and a replica that could be promoted is lost──▶ cut off
+///        ▲                                                                                  │
+///        └──────────────a majority backs the master, or no such replica is lost─────────────┘
 ///
 /// A replica is lost if the master lists it, and hears nothing from it. One whose process ends closes its connection, and leaves the list
 /// at once. A lost one leaves it after `repl-timeout`, and stays lost.
@@ -46,7 +46,7 @@ package struct Isolation: Sendable {
     }
 
     /// - Parameters:
-    ///   - hasMajority: whether most sentinels answer.
+    ///   - hasMajority: whether most sentinels answer, and do not miss the master.
     ///   - isBacked: whether they also name this master, and none is replacing it. The first answers after a partition may not.
     package mutating func review(hasMajority: Bool, isBacked: Bool, now: Int) {
         guard isCutOff ? !isBacked : !hasMajority else {

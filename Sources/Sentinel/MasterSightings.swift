@@ -11,6 +11,8 @@ package struct MasterSightings: Sendable {
         let askedAt: Int
     }
 
+    private static let missedMilliseconds = 2200
+
     private var all: [SentinelID: Sighting] = [:]
 
     package init() {}
@@ -25,6 +27,12 @@ package struct MasterSightings: Sendable {
 
     /// Returns whether `majority` sentinels take `master` for dead.
     package func callDown(_ master: Endpoint, majority: Int) -> Bool { all.values.count { $0.master == master && $0.isDown } >= majority }
+
+    /// Returns whether `majority` sentinels have not heard from `master` for two of their pings, although it has answered others since `since`.
+    package func miss(_ master: Endpoint, answeringSince since: Int, majority: Int) -> Bool {
+        let missing = all.values.count { $0.master == master && $0.askedAt - max($0.reachedAt ?? $0.askedAt, since) >= Self.missedMilliseconds }
+        return missing >= majority
+    }
 
     /// Returns why none of the sentinels that have answered after `since` could lead a failover; nil if one could.
     package func failoverObstacle(since: Int) -> FailoverObstacle? {

@@ -68,7 +68,7 @@ def test_reload_to_sentinels_that_name_no_master_is_refused(cell, mistake):
         changes = {"address": {"sentinel.addresses": [f"{HOST}:{cell.home.workspace.port()}"]}, "name": {"sentinel.master_names": ["mistyped"]}}
         gate.rewrite(changes[mistake])
         reply = gate.command("RELOAD")
-        expect(is_error(reply) and "no sentinel in sentinel.addresses answers" in reply.text, f"the reload: {reply}")
+        expect(is_error(reply) and "no sentinel in sentinel.addresses names a master" in reply.text, f"the reload: {reply}")
         expect_equal(cell.connect(gate).call("INCR", "count"), 1, "INCR")
 
 

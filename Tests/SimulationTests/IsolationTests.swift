@@ -47,6 +47,20 @@ import Testing
         }
     }
 
+    @Test("writes stop if the proxy reaches both sides of the partition") func bothSides() throws {
+        try play { scene in
+            let (world, client) = (scene.world, PlainClient(of: scene.proxy, in: scene.world))
+            for sentinel in world.sentinels { sentinel.downAfterMilliseconds = 30_000 }
+            scene.proxy.host.reachesAllSides = true
+            cutOff(world)
+            world.timeline.run(for: 4500)
+            #expect(client.call("RPUSH", "list", "lost").reply?.errorCode == "NOMASTER", "\(world.lastEvents)")
+            for host in world.network.hosts { host.side = 0 }
+            world.timeline.run(for: 1500)
+            #expect(scene.write(within: 100) === world.servers[0], "\(world.lastEvents)")
+        }
+    }
+
     @Test("a transaction that was open before does not run, and a write that waits runs once the network is back") func shortPartition() throws {
         try play { scene in
             let (world, client) = (scene.world, PlainClient(of: scene.proxy, in: scene.world))

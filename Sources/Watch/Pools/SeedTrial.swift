@@ -65,7 +65,10 @@ final class SeedTrial {
         let (kind, setting): (String, String) =
             pool.source == .sentinels ? ("sentinel", context.sentinelContact.addresses) : ("node", context.serverContact.addresses)
         let cause: String = problems.min() ?? "no answer in time"
-        return "no \(kind) in \(setting) answers for \(pool.name) (\(cause)); correct the settings or start the \(kind)s, and reload again"
+        let cure: String =
+            pool.source == .sentinels
+            ? "correct the addresses or the master's name, or start the sentinels" : "correct the settings or start the nodes"
+        return "no \(kind) in \(setting) names a master for \(pool.name) (\(cause)); \(cure), and reload again"
     }
 
     private func end(_ refusal: String?) {

@@ -11,6 +11,8 @@ final class IsolationWatch {
     private var isolation: Isolation = Isolation()
     private var interest: ServerInterest?
     private var isBacked: Bool = true
+    /// When the master began to answer without a break; nil while it does not.
+    private var steadySince: Int?
 
     init(_ context: WatchContext, masterName: String) {
         self.context = context
@@ -23,7 +25,11 @@ final class IsolationWatch {
     /// The replicas for which writes are stopped.
     var lostReplicas: [Endpoint] { isOn ? isolation.lostReplicas : [] }
 
+    /// A master that stalls is silent to everybody, which is no partition.
+    var answeringSince: Int { steadySince ?? now }
+
     func follow(_ master: Endpoint) {
+        steadySince = nil
         interest.take()?.cancel()
         isolation.masterChanged()
         interest = context.observers.observe(master, .replication) { [unowned self] in masterObserved($0) }
@@ -46,7 +52,12 @@ final class IsolationWatch {
     }
 
     private func masterObserved(_ event: ServerInterest.Event) {
-        guard case .answered(let report, _) = event, let replication = report.information.replication, replication.isMaster else { return }
+        guard case .answered(let report, _) = event else {
+            steadySince = nil
+            return
+        }
+        steadySince = steadySince ?? now
+        guard let replication = report.information.replication, replication.isMaster else { return }
         let listed: Set<Endpoint> = Set(report.information.attachedReplicas.compactMap(\.endpoint))
         isolation.masterListed(listed, silent: replication.silentReplicas, isBacked: isBacked, now: now)
     }

@@ -416,7 +416,10 @@ final class MasterWatch: PoolWatch, MasterFinder {
 
     private func reviewIsolation(_ backing: MasterBacking) {
         let isNamed: Bool = backing.confirmedAt.map { now - $0 <= agreement.freshnessMilliseconds } ?? false
-        isolation.review(hasMajority: policy.hasMajority, isBacked: isNamed && !prospects.isFailoverUnderWay)
+        // This instance may reach both sides of a partition.
+        let isMissed: Bool =
+            topology.master.map { sightings.miss($0.endpoint, answeringSince: isolation.answeringSince, majority: topology.majority) } ?? false
+        isolation.review(hasMajority: policy.hasMajority && !isMissed, isBacked: isNamed && !isMissed && !prospects.isFailoverUnderWay)
         if exchange(&topology.lostReplicas, with: isolation.lostReplicas) != topology.lostReplicas { publishIfChanged() }
     }
 

@@ -10,6 +10,10 @@ final class ModelHost {
     var names: [String]
     /// Hosts reach each other only on the same side of a partition.
     var side = 0
+    var reachesAllSides = false
+
+    func reaches(_ other: ModelHost) -> Bool { side == other.side || reachesAllSides || other.reachesAllSides }
+
     /// The longest time that a packet takes to leave the host.
     var delayMicroseconds = 400
 
@@ -75,7 +79,7 @@ final class ModelNetwork {
             guard let chosen = behind.randomElement(using: &timeline.random) else { return .refused }
             return chosen.host.side == host.side ? .connected(wire(from: host, to: chosen, at: chosen.host.addresses[0])) : .silence
         }
-        guard let ip = address.ip, let target = hosts.first(where: { $0.addresses.contains(ip) }), target.side == host.side else { return .silence }
+        guard let ip = address.ip, let target = hosts.first(where: { $0.addresses.contains(ip) }), host.reaches(target) else { return .silence }
         guard let listener = listeners.first(where: { $0.host === target && $0.port == address.port && $0.process.isAlive }) else {
             refusedCount += 1
             return .refused

@@ -101,7 +101,7 @@ final class WireEnd {
     private func transmit() {
         isTransmitting = false
         guard let peer, !unsent.isEmpty else { return }
-        guard !isSilent, host.side == peer.host.side, host.addresses.contains(address), peer.host.addresses.contains(peer.address) else {
+        guard !isSilent, host.reaches(peer.host), host.addresses.contains(address), peer.host.addresses.contains(peer.address) else {
             return retransmit()
         }
         stuckSince = nil

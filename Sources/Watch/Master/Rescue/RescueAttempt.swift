@@ -56,7 +56,7 @@ final class RescueAttempt {
             stale = (master.endpoint, now)
             context.log.warning(
                 "the master lacks writes that another server has, and is being replaced (failover.empty_master); \(RescueOutcome.restoreHint)",
-                metadata: ["master": "\(master.endpoint)", "by": "\(holders.map(\.description).joined(separator: ", "))"])
+                metadata: ["master": "\(master.endpoint)", "writes_at": "\(holders.map(\.description).joined(separator: ", "))"])
         }
         guard now >= nextRequestAt, haveAllReported || now - (stale?.at ?? now) >= Self.searchMilliseconds else { return }
         nextRequestAt = now + Self.requestPauseMilliseconds
