@@ -28,8 +28,8 @@ CALM_SETTINGS = {
     "http.header_timeout": "10m",
     "http.idle_timeout": "0",
 }
-# A test writes the file before it asks for a reload.
-SETTINGS = {"reload_on_change": False} | ({} if USES_DEFAULTS else CALM_SETTINGS)
+# A test writes the file before it asks for a reload, and finds its commands on the admin port by their keys.
+SETTINGS = {"reload_on_change": False, "admin.hide_keys": False} | ({} if USES_DEFAULTS else CALM_SETTINGS)
 
 # Among the settings, the limit of open files for the process.
 OPEN_FILES = "open files"

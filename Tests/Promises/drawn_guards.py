@@ -1,6 +1,7 @@
 """Guards that are drawn with their sources, and an instance that runs with them."""
 
 import json
+import os
 import subprocess
 from dataclasses import dataclass
 
@@ -64,25 +65,29 @@ def drawn_guards(dice):
 
 
 class GuardedGate:
-    """Has the `guards`, and whatever else `all_guards` need."""
+    """Has the `guards`, and whatever else they need. It has no process if they are refused."""
 
-    def __init__(self, cell, server, guards, all_guards):
+    def __init__(self, cell, server, guards):
         workspace = cell.scene.workspace
-        self.folder = workspace.subfolder(f"guarded-{len(workspace.processes)}")
+        self.folder = workspace.subfolder(f"guarded-{os.urandom(8).hex()}")
         self.resp_port, self.http_port, admin_port = workspace.port(), workspace.port(), workspace.port()
         ports = {"listen": self.resp_port, "http": self.http_port, "admin": admin_port}
         settings = {f"{name}.address": f"{HOST}:{port}" for name, port in ports.items()}
         settings |= {"upstream": f"{HOST}:{server.port}", "threads": 1, "http.dialect": "mastergate", "http.websockets": True, "failover.hold": "1m"}
-        if any(guard.setting == "http.forwarded_allow" for guard in all_guards):
+        if any(guard.setting == "http.forwarded_allow" for guard in guards):
             settings["http.trusted_proxies"] = [HOST]
         self.launcher, self.flags = ["env"], []
-        if any(guard.source == "webdis.json" for guard in all_guards):
+        if any(guard.source == "webdis.json" for guard in guards):
             rules = [guard.value for guard in guards if guard.source == "webdis.json"]
             self.flags += ["--webdis-config", self.written("webdis.json", {"acl": rules})]
         for guard in guards:
             self.add(guard, settings)
         self.flags += ["--config", self.written("mastergate.yaml", settings)]
         self.launcher.append(cell.scene.program)
+        self.check = subprocess.run([*self.launcher, "check-config", *self.flags], capture_output=True, text=True, timeout=PATIENCE)
+        self.process = None
+        if self.check.returncode:
+            return
         self.process = workspace.start([*self.launcher, "run", *self.flags], self.folder)
         wait_until(lambda: self.process.assert_alive() or send(admin_port, Visitor(), "/readyz")[0] == 200, "Mastergate is ready")
 
@@ -104,8 +109,6 @@ class GuardedGate:
         file.chmod(0o600)
         return str(file)
 
-    def warnings(self):
-        return subprocess.run([*self.launcher, "check-config", *self.flags], capture_output=True, text=True, timeout=PATIENCE, check=True).stderr
-
     def close(self):
-        self.process.kill()
+        if self.process:
+            self.process.kill()

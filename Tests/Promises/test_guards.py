@@ -1,4 +1,4 @@
-"""A guard that is written is in force, or the operator is told."""
+"""A guard that is written holds in every way, or the settings are refused."""
 
 import contextlib
 import json
@@ -11,7 +11,7 @@ from clinic import Clinic, alone
 from drawn_guards import NEIGHBOUR, OUTSIDER, TOKEN_OF_DATABASE_1, VISITORS, Guard, GuardedGate, drawn_guards
 from gate import Gate
 from matrix import expect, expect_equal
-from processes import HOST, eventually, wait_until
+from processes import HOST, wait_until
 from servers import Server
 from ways import HTTP_WAYS, Visitor, by_resp, send
 
@@ -23,12 +23,6 @@ def database_in(answer):
     """Returns None if the command was refused."""
     found = re.search(r"database-(\d)", answer)
     return found and int(found[1])
-
-
-def rights(gate):
-    for visitor in VISITORS:
-        yield database_in(by_resp(gate, visitor, COMMANDS[0]))
-        yield from (database_in(HTTP_WAYS["path"](gate, visitor, words)) for words in COMMANDS)
 
 
 def started_server(clinic, *configuration):
@@ -43,15 +37,18 @@ def check_ways(gate, guards, dice, about):
     has_tokens = any(guard.setting == "http.tokens" and guard.value for guard in guards)
     for visitor in VISITORS:
         words = dice.choice(COMMANDS)
-        seen = {name: database_in(way(gate, visitor, words)) for name, way in (HTTP_WAYS | ({"RESP": by_resp} if is_common else {})).items()}
+        seen = {
+            name: database_in(way(gate, visitor, words))
+            for name, way in (HTTP_WAYS | ({"RESP": by_resp} if is_common and not visitor.forwarded else {})).items()
+        }
         database = int(has_tokens and visitor.login == TOKEN_OF_DATABASE_1)
         expect({*seen.values()} in ({None}, {database}), f"{about}: {words} by {visitor} reaches the databases {seen}")
 
 
 @alone()
-def test_each_guard_holds_in_every_way_or_is_warned_of(cell):
+def test_each_guard_holds_in_every_way_or_is_refused(cell):
     first = int(os.environ.get("SEED", "1"))
-    count = int(os.environ.get("POLICIES", "1" if os.environ.get("FEWER_SEEDS") == "1" else "4"))
+    count = int(os.environ.get("POLICIES", "3" if os.environ.get("FEWER_SEEDS") == "1" else "12"))
     drawn = {f"seed {seed}": drawn_guards(random.Random(seed)) for seed in range(first, first + count)}
     fixed = {
         "both ports": [Guard("client.password", "YAML", "one-secret"), Guard("client.allow", "flag", HOST)],
@@ -63,17 +60,12 @@ def test_each_guard_holds_in_every_way_or_is_warned_of(cell):
             value = f"database-{database}"
             server.direct.pipeline(("SELECT", database), ("MSET", "app:k", value, "other", value), ("XADD", "app:s", "*", "field", value))
         for name, guards in (fixed | drawn).items():
-            with contextlib.closing(GuardedGate(cell, server, guards, guards)) as gate:
-                check_ways(gate, guards, random.Random(name), f"{name}, {guards}")
-                warnings, written = gate.warnings(), [*rights(gate)]
-            expect("-secret" not in warnings + gate.process.log.read_text(), f"{name}: a secret is shown")
-            for guard in guards:
-                is_lifted = guard.setting.startswith("http.acl") and "token_rights" in warnings
-                if f" {guard.setting}: " in warnings or is_lifted:
-                    continue
-                with contextlib.closing(GuardedGate(cell, server, [other for other in guards if other is not guard], guards)) as without:
-                    differs = any(one != other for one, other in zip(written, rights(without), strict=True))
-                expect(differs, f"{name}: {guard} changes nothing among {guards}, and the warnings are\n{warnings}")
+            with contextlib.closing(GuardedGate(cell, server, guards)) as gate:
+                expect("-secret" not in gate.check.stderr, f"{name}: a secret is shown")
+                expect(gate.check.returncode in ((0,) if name in fixed else (0, 78)), gate.check)
+                if gate.process:
+                    check_ways(gate, guards, random.Random(name), f"{name}, {guards}")
+                    expect("-secret" not in gate.process.log.read_text(), f"{name}: a secret is logged")
 
 
 def findings(gate):
@@ -101,16 +93,16 @@ def test_password_applies_when_its_missing_file_appears(cell):
 
 
 @alone()
-def test_web_server_that_hides_its_clients_is_a_finding(cell):
+def test_web_server_that_hides_its_clients_is_refused(cell):
     gate = cell.own_gate({"http.trusted_proxies": [HOST], "http.forwarded_allow": ["10.0.0.0/8"], "http.health": True})
-    kinds = {"clients-unnamed", "proxy-untrusted"}
     for visitor, path in [(Visitor(forwarded="10.1.0.5"), "/PING"), (Visitor(), "/readyz"), (Visitor(address=NEIGHBOUR), "/PING")]:
         expect_equal(send(gate.http_port, visitor, path)[0], 200, f"the status of {visitor}")
-    expect_equal(findings(gate) & kinds, set(), "the findings after sound requests")
-    send(gate.http_port, Visitor(), "/PING")
-    expect_equal(eventually(lambda: findings(gate) & kinds), {"clients-unnamed"}, "the findings")
-    send(gate.http_port, Visitor(address=NEIGHBOUR, forwarded=OUTSIDER), "/PING")
-    wait_until(lambda: kinds <= findings(gate) and "name no client" in gate.log(), "both mistakes are reported")
+    hidden = [Visitor(), Visitor(address=NEIGHBOUR, forwarded=OUTSIDER)]
+    expect_equal([send(gate.http_port, visitor, "/PING")[0] for visitor in hidden], [403, 403], "the statuses of hidden clients")
+    gate.rewrite({"client.accepted_gaps": ["http.trusted_proxies"]})
+    gate.command("RELOAD")
+    statuses = [send(gate.http_port, visitor, "/PING")[0] for visitor in [*hidden, Visitor(forwarded=OUTSIDER)]]
+    expect_equal(statuses, [200, 200, 403], "the statuses with the accepted gap")
 
 
 @alone()

@@ -83,7 +83,7 @@ def test_number_of_databases_is_what_select_accepts(cell, pattern):
         pairs = reply.items() if isinstance(reply, dict) else zip(reply[::2], reply[1::2], strict=True)
         return {name.lower(): value for name, value in pairs}
 
-    gate = cell.gate({"http.acl": ["+config"]} if cell.protocol == HTTP else {})
+    gate = cell.gate()
     told = settings(cell.connect(gate).must("CONFIG", "GET", pattern))
     expect_equal(set(told), set(settings(cell.home.master.direct.must("CONFIG", "GET", pattern))), "the names of the settings")
     count, client = int(told["databases"]), cell.connect(gate, RESP2)

@@ -27,6 +27,7 @@ def each(names, value):
 
 TOKEN = "a-token-that-is-long-enough"
 NETWORK = ["127.0.0.0/8"]
+OPEN_GATEWAY = {"client.accepted_gaps": ["http.password"]}
 # The cache refuses to work beside reads from replicas.
 CACHE = {"cache.keys": ["cached:*"], "redis.read_policy": "master"}
 # These name other servers. test_reloads.py has such changes.
@@ -59,17 +60,18 @@ VALUES = {
     "http.database": 1,
     "http.default_root": "/GET/index",
     "http.cors_origins": ["https://example.org"],
-    "http.hosts": [HOST],
-    "http.base_path": "/redis",
+    "http.hosts": {"http.hosts": [HOST], **OPEN_GATEWAY},
+    "http.base_path": {"http.base_path": "/redis", **OPEN_GATEWAY},
     "http.acl": ["-flushall"],
-    "http.token_rights": "narrow",
+    "http.token_rights": "replace",
     "http.forwarded_header": "forwarded",
-    "admin.token": TOKEN,
+    "admin.token": {"admin.token": TOKEN, "admin.commands_allow": NETWORK},
     "admin.hosts": ["mastergate.example"],
     "readiness": "any",
     "thread_fill": 70,
     **each(["client.rate_per_address", "client.rate_per_user", "log.access"], 100_000),
-    **each(["client.allow", "listen.allow", "http.allow", "admin.allow", "admin.commands_allow", "http.trusted_proxies"], NETWORK),
+    **each(["client.allow", "listen.allow", "http.allow", "admin.allow", "admin.commands_allow"], NETWORK),
+    "http.trusted_proxies": {"http.trusted_proxies": NETWORK, **OPEN_GATEWAY},
     **each(["listen.proxy_protocol_from", "http.proxy_protocol_from"], NETWORK),
     "http.forwarded_allow": {"http.forwarded_allow": NETWORK, "http.trusted_proxies": NETWORK},
     **each(["redis.user", "redis.password"], {"redis.user": WRITER[0], "redis.password": WRITER[1]}),

@@ -73,7 +73,10 @@ import Testing
             let (doubted, sound) = Self.samples(for: key)
             for text in doubted where AddressURLs.takesURLs(key) || text != "redis://6380" {
                 let found = messages(key, text)
-                #expect(found.map { $0.isWarning && $0.key == key.path } == [true], "\(key.path): \(text) gets \(found)")
+                // AccessReviewTests has the mistakes in a guard that are refused.
+                #expect(
+                    found.map { ($0.isWarning || key.isGuard && $0.kind == .refusal) && $0.key == key.path } == [true],
+                    "\(key.path): \(text) gets \(found)")
                 #expect(!key.type.isSecret || !found.contains { $0.message.contains(text) }, "\(key.path): \(text) is shown")
             }
             for text in sound { #expect(messages(key, text) == [], "\(key.path): \(text)") }
@@ -103,15 +106,15 @@ import Testing
             ("[auth=a:pw +get, +set]", 1), ("[auth=a:pw +get,+set]", 1), (#"["auth=a:pw +get", "+set"]"#, 0), (#"["auth=a:pw +get","+set"]"#, 0),
             ("\n- auth=a:pw +get\n- +set", 0), (#"'["auth=a:pw +get", "+set"]'"#, 0),
         ])
-    func commas(yaml: String, count: Int) throws {
-        let found = try warnings("http.acl: " + yaml)
-        #expect(
-            found.count == count && found.allSatisfy { $0.contains("rule 2 holds without the login of rule 1") && !$0.contains("pw") }, "\(found)")
+    func commas(yaml: String, count: Int) {
+        let found = SettingsFixture("upstream: a\nhttp.acl: " + yaml).errors()
+        #expect(found.count == count && found.allSatisfy { $0.contains("without the login of rule 1") && !$0.contains("pw") }, "\(found)")
     }
 
     @Test("the password of a rule gets the checks of a secret", arguments: ["None", "$HUNTER"])
-    func rulePassword(password: String) throws {
-        #expect(try warnings("http.acl: auth=a:\(password) +get").map { $0.contains("anybody can guess") && !$0.contains(password) } == [true])
+    func rulePassword(password: String) {
+        let found = SettingsFixture("upstream: a\nhttp.acl: auth=a:\(password) +get").errors()
+        #expect(found.map { $0.contains("anybody who guesses") && !$0.contains(password) } == [true])
     }
 
     @Test("a prefix is no pattern", arguments: [#"routes: [{prefix: "user:*", pool: b}]"#, #"faults: [{type: error, prefix: "^user:", pool: b}]"#])

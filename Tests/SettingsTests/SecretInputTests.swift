@@ -25,8 +25,7 @@ import Testing
     @Test(
         "what may be a mistake stays the secret, with a warning that does not show it",
         arguments: [
-            "\"hunter\"", "hunter\u{A0}", "$HUNTER", "hunter-${X}", "File:hunter", "{{ hunter }}", "%HUNTER%", "hunter # prod", "hunter\rtwo",
-            "hun\0ter!",
+            "\"hunter\"", "hunter\u{A0}", "hunter # prod", "hunter\rtwo", "hun\0ter!",
         ])
     func doubtful(text: String) throws {
         for key in Self.keys {
@@ -34,6 +33,18 @@ import Testing
                 let loaded = try fixture.load()
                 #expect(loaded.resolved.secrets(key) == [Secret(utf8: text)])
                 #expect(loaded.warnings.count == 1 && !loaded.warnings[0].lowercased().contains("hunter"), "\(loaded.warnings)")
+            }
+        }
+    }
+
+    @Test(
+        "what a stranger could guess is refused if clients show it",
+        arguments: ["$HUNTER", "hunter-${X}", "File:hunter", "{{ hunter }}", "%HUNTER%", "@/run/hunter", "$(cat hunter)"])
+    func likely(text: String) throws {
+        for key in Self.keys {
+            for fixture in ways(key, text) {
+                let found = key.isGuard ? fixture.errors() : try fixture.load().warnings
+                #expect(found.count == 1 && !found[0].lowercased().contains("hunter"), "\(found)")
             }
         }
     }
@@ -74,10 +85,10 @@ import Testing
 
     @Test("comments and blank lines in a list are no passwords") func comments() throws {
         var fixture = SettingsFixture("upstream: a\nclient.passwords: file:list")
-        fixture.files["list"] = Array("# rotated in May\nfirst\n  \n#second\n\nthird # old\n".utf8)
+        fixture.files["list"] = Array("# rotated in May\nfirst\n  \nsecond\n\nthird # old\n".utf8)
         let loaded = try fixture.load()
-        #expect(loaded.resolved.secrets(.clientPasswords) == ["first", "#second", "third # old"].map { Secret(utf8: $0) })
-        #expect(loaded.warnings.map { $0.firstMatch(of: #/"list" line (\d)/#)?.1 } == ["1", "3", "4", "6"])
+        #expect(loaded.resolved.secrets(.clientPasswords) == ["first", "second", "third # old"].map { Secret(utf8: $0) })
+        #expect(loaded.warnings.map { $0.firstMatch(of: #/"list" line (\d)/#)?.1 } == ["1", "3", "6"])
         fixture.files["list"] = Array("# none yet\n".utf8)
         #expect(fixture.errors() == ["m.yaml:2:19: client.passwords: \"list\" holds nothing but blank lines and comments"])
     }

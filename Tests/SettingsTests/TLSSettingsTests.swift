@@ -23,7 +23,7 @@ import Testing
         #expect(try tls("tls_cert: c, tls_key: k") == Settings.UpstreamTLS(identity: identity, verifiesPeer: true))
         #expect(try tls("tls: true") == Settings.UpstreamTLS(verifiesPeer: true))
         #expect(try tls("tls: false, tls_ca: a") == nil)
-        #expect(try tls("tls_server_name: n") == nil)
+        #expect(try tls("tls: false, tls_server_name: n") == nil)
         #expect(
             try tls("tls_ca: a, tls_server_name: n, tls_verify: false")
                 == Settings.UpstreamTLS(authorityPath: "a", serverName: "n", verifiesPeer: false))

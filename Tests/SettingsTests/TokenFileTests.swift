@@ -34,11 +34,11 @@ import Testing
             })
         #expect(gateway.tokens[3].rules.allSatisfy { $0.redisUser == nil })
         #expect(gateway.access.rules.count == gateway.tokens.flatMap(\.rules).count && gateway.access.asksForLogins)
-        #expect(try load("one: '+get'\ntwo:\n").http.gateway.tokens.count == 2)
+        #expect(try load("one: '+get'\ntwo: '*'\n").http.gateway.tokens.count == 2)
     }
 
     @Test("a token protects the gateway, so it may listen on the network")
-    func exposure() throws { #expect(try load(#"{"one": ""}"#).http.exposure == .asConfigured) }
+    func exposure() throws { #expect(try load(#"{"one": "*"}"#).http.exposure == .asConfigured) }
 
     @Test(
         "errors have their place and never reveal a token",
@@ -68,12 +68,11 @@ import Testing
     }
 
     @Test(
-        "tokens for several servers get a warning without secrets",
+        "tokens for several servers are refused without showing secrets",
         arguments: [("test", true), ("live:6380", true), ("LIVE:6379/2", false)])
-    func severalServers(other: String, warns: Bool) throws {
+    func severalServers(other: String, isRefused: Bool) {
         let text = #"{"hush1": {"connection_string": "redis://:hush@live"}, "hush2": {"connection_string": "redis://u:hush@\#(other)"}}"#
-        let warnings = try Settings.load(SettingsInput(flags: [("upstream", "live"), ("http-tokens", "t.json")]) { _ in Array(text.utf8) }).warnings
-        #expect(warnings.contains { $0.contains("the tokens name 2 servers (live:6379, ") } == warns)
-        #expect(!warnings.joined().contains("hush"))
+        #expect(problems(text).contains { $0.contains("the tokens name 2 servers (live:6379, ") } == isRefused)
+        #expect(!problems(text).joined().contains("hush"))
     }
 }

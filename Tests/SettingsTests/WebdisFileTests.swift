@@ -29,7 +29,7 @@ import Testing
         #expect(gateway.isWebdis && !gateway.hasWebSockets && gateway.corsOrigins == ["*"] && gateway.access.isOpen)
     }
 
-    @Test("client.allow beside the file judges HTTP clients, unless it is empty or http.allow is set")
+    @Test("client.allow beside the file judges HTTP clients, unless http.allow is set")
     func allowlist() throws {
         let listed = try load("{}", flags: [("http-allow", "10.9.0.5")]).settings.http.allowlist
         let everybody = try load("{}").settings.http.allowlist
@@ -37,7 +37,7 @@ import Testing
         #expect(try load("{}", flags: [("allow", "10.9.0.5")]).settings.http.allowlist == listed)
         #expect(try load("{}", environment: ["MASTERGATE_CLIENT_ALLOW": "10.9.0.5"]).settings.http.allowlist == listed)
         #expect(try load("{}", flags: [("allow", "10.0.0.0/8"), ("http-allow", "10.9.0.5")]).settings.http.allowlist == listed)
-        #expect(try load("{}", environment: ["MASTERGATE_CLIENT_ALLOW": ""]).settings.http.allowlist == everybody)
+        #expect(throws: SettingsErrors.self) { try load("{}", environment: ["MASTERGATE_CLIENT_ALLOW": ""]) }
     }
 
     @Test("every key is supported")
