@@ -7,6 +7,8 @@ public struct AccessToken: Sendable, Equatable {
     public let secret: Secret
     /// Whether the token allows only commands that change nothing.
     public let isReadOnly: Bool
+    /// Whether its rights are other than `*`.
+    public let isLimited: Bool
     /// The database of its commands; nil for the gateway's default.
     public let database: Int?
     /// The rules for this token alone.
@@ -22,6 +24,7 @@ public struct AccessToken: Sendable, Equatable {
     public init(_ token: [UInt8], rights: String, database: Int? = nil, redisUser: RedisUser? = nil) throws(Problem) {
         let words = rights.split(separator: " ").filter { $0 != "*" }
         isReadOnly = words.contains("readonly")
+        isLimited = words.contains { $0 != "+*" }
         self.database = database
         secret = Secret(token)
         let login = Secret(Self.login(of: token.span))
@@ -42,12 +45,6 @@ public struct AccessToken: Sendable, Equatable {
             keyPatterns: rule.keyPatterns, channelPatterns: rule.channelPatterns, databases: rule.databases ?? database.map { [$0] },
             onlySelectsDatabase: rule.databases == nil, redisUser: rule.redisUser ?? redisUser)
         rules = [base, own]
-    }
-
-    /// The same token with empty rights, which allow everything; nil if it has no others.
-    public var withoutRights: AccessToken? {
-        let unlimited: AccessToken? = try? AccessToken(secret.revealedBytes, rights: "", database: database, redisUser: rules.last?.redisUser)
-        return unlimited == self ? nil : unlimited
     }
 
     /// Is equal for tokens whose rights are of one ``CommandRule/kind``.

@@ -50,6 +50,11 @@ public struct CommandAccess: Sendable, Equatable {
         return isNamed
     }
 
+    /// Returns whether a rule for a network, and for every login, allows this client anything.
+    public func namesNetwork(of address: SourceAddress) -> Bool {
+        rules.contains { $0.range != nil && !$0.allowed.isEmpty && $0.holds(for: address, Span()) }
+    }
+
     /// Returns whether a rule with a login applies to this client, so that the login is known.
     public func knows(_ address: SourceAddress, login: Span<UInt8>) -> Bool { rules.contains { $0.login != nil && $0.holds(for: address, login) } }
 

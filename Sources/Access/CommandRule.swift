@@ -103,7 +103,7 @@ public struct CommandRule: Sendable, Equatable {
         }
 
         /// Returns whether it stands for everything that `other` stands for.
-        func covers(_ other: CommandName) -> Bool {
+        public func covers(_ other: CommandName) -> Bool {
             switch (self, other) {
             case (.every, _): true
             case (.named(let own, nil), .named(let name, _)): own == name

@@ -1,16 +1,10 @@
 import Settings
 
-/// Derives warnings from the access table, by two rules. The settings keep their meaning.
-///
-/// 1. A written guard changes nothing in the table, or nothing for some of the clients that it appears to cover (``IdleGuards``).
-/// 2. The data has a password somewhere, yet the network reaches it without a login (``OpenData``).
+/// Finds the settings that admit more than they appear to, by asking the gateway's own rules.
 package enum AccessReview {
-    private static let gapsMax: Int = 20
-
-    package static func warnings(_ loaded: LoadedSettings) -> [String] {
-        let table = AccessTable(loaded.settings)
-        let texts: [String] = loaded.settings.texts(ofWarnings: OpenData(table).gaps + IdleGuards(loaded, table).gaps)
-        guard texts.count > gapsMax else { return texts }
-        return texts.prefix(gapsMax) + ["\(texts.count - gapsMax) further warnings about access are not shown"]
+    package static func remarks(about loaded: LoadedSettings) -> [SettingsError] {
+        let table: AccessTable = AccessTable(loaded.settings)
+        return OpenData(table, loaded.resolved).gaps + LooseRules(loaded, table.audiences).remarks + UnknownRuleCommands(loaded).remarks
+            + SharedSecrets.refusals(in: loaded) + [RefusedScripts.warning(loaded.settings)].compactMap(\.self)
     }
 }

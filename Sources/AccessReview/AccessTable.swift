@@ -13,7 +13,7 @@ package struct AccessTable {
 
         """
 
-    private(set) var settings: Settings
+    let settings: Settings
     let respEntrances: [Entrance]
     let httpEntrances: [Entrance]
     private let sentinelAddresses: [ListenAddress]
@@ -29,20 +29,6 @@ package struct AccessTable {
         adminAddresses = settings.admin.effectiveAddresses
         audiences = Entrance.oneOfEachKind(httpEntrances).map { GatewayAudience(at: $0, settings.http) }
     }
-
-    /// Returns whether anybody would have other rights under `other`, at the same ports.
-    func differs(under other: Settings) -> Bool {
-        let hasOtherCertificates: Bool =
-            respEntrances.contains { $0.needsCertificate && $0.tls != other.listen.tls }
-            || httpEntrances.contains { $0.needsCertificate && $0.tls != other.http.tls }
-        var changed: AccessTable = self
-        changed.settings = other
-        // The rows of HTTP say only "some", so its clients are compared command by command.
-        return hasOtherCertificates || rowsBesideHTTP != changed.rowsBesideHTTP
-            || audiences.contains { RightsComparison($0, with: other.http).differs }
-    }
-
-    private var rowsBesideHTTP: [[String]] { Entrance.oneOfEachKind(respEntrances).flatMap(respRows) + sentinelRows + adminRows }
 
     /// Returns whether a client on another machine needs no login to Mastergate.
     func admitsStrangers(atRESP entrance: Entrance) -> Bool {
@@ -106,9 +92,9 @@ package struct AccessTable {
         let admin: Settings.Admin = settings.admin
         let bound: [ListenAddress] = adminAddresses
         guard !bound.isEmpty else { return [] }
-        let classes = AddressClasses(dividedBy: admin.allowlist.ranges + admin.commandsAllowlist.ranges + CIDRRange.loopback)
+        let classes = AddressClasses(dividedBy: admin.allowlist.ranges + admin.commandRanges + CIDRRange.loopback)
         let known: [AddressClasses.Class] = Self.admitted(by: admin.allowlist, at: bound, classes)
-        var groups: [(login: String, addresses: String, mayCommand: Bool)] = Self.grouped(known, classes, by: admin.commandsAllowlist.contains)
+        var groups: [(login: String, addresses: String, mayCommand: Bool)] = Self.grouped(known, classes, by: admin.takesCommands)
             .map { ("none", $0, $1) }
         if admin.token != nil, !groups.allSatisfy(\.mayCommand) {
             groups.append(("admin.token", classes.text(of: known), true))

@@ -68,16 +68,10 @@ struct GatewayAudience {
         findPeers()
     }
 
-    /// Returns the same clients at the same port under other settings.
+    /// Returns the same clients at the same port under other rules.
     func under(_ settings: Settings.HTTP) -> GatewayAudience {
         var other: GatewayAudience = self
         other.http = settings
-        let hasSamePeers: Bool =
-            settings.allowlist == http.allowlist && settings.gateway.trustedProxies == http.gateway.trustedProxies
-            && settings.gateway.forwardedAllowlist == http.gateway.forwardedAllowlist
-        if !hasSamePeers {
-            other.findPeers()
-        }
         return other
     }
 
@@ -107,11 +101,6 @@ struct GatewayAudience {
         let local: [Origin] = entrance.isUnixSocket ? [.unixSocket] : []
         let proxied: [Origin] = isBehindWebServer ? classes.all.map { .behindWebServer($0.sample) } : []
         return local + reachingClasses.map { .direct($0.sample) } + proxied
-    }
-
-    func admitsNetwork(of rule: CommandRule) -> Bool {
-        guard let range = rule.range, !believesProxy else { return true }
-        return directClasses.contains { range.contains($0.sample) }
     }
 
     /// Returns the address that the gateway sees; nil if the allowlist closes the connection.

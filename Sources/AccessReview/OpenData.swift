@@ -6,10 +6,12 @@ struct OpenData {
     private let table: AccessTable
     private var settings: Settings { table.settings }
 
+    private let resolved: ResolvedSettings
     private let dataByPool: [String: String]
 
-    init(_ table: AccessTable) {
+    init(_ table: AccessTable, _ resolved: ResolvedSettings) {
         self.table = table
+        self.resolved = resolved
         dataByPool = Dictionary(table.settings.pools.map { ($0.name, Self.data(of: $0)) }) { first, _ in first }
     }
 
@@ -18,13 +20,20 @@ struct OpenData {
         let openKinds: Set<Entrance.Kind> = Set(table.audiences.filter(\.admitsStrangers).map(\.entrance.kind))
         let http: [Entrance] = table.httpEntrances.filter { openKinds.contains($0.kind) }
         guard !resp.isEmpty || !http.isEmpty else { return [] }
-        let logins: [String: String] = loginsByData
-        // client.password closes the HTTP ports too. With http.password alone, an open Redis port would be the next gap.
-        let gap: SettingsError? =
-            gap(at: resp, "redis", closedBy: .clientPassword, logins) ?? gap(
-                at: http, "http", closedBy: resp.isEmpty ? .httpPassword : .clientPassword, logins)
-            ?? openedLoopback(among: http)
-        return gap.map { [$0] } ?? []
+        func isWritten(_ entrance: Entrance) -> Bool { !resolved.documentedServices.contains(entrance.service.name) }
+        let written: SettingsError? = gap(resp: resp.filter(isWritten), http: http.filter(isWritten), loginsByData(withDocuments: false))
+        if let gap = written ?? openedLoopback(resp: resp.filter(isWritten), http: http.filter(isWritten)) { return [gap] }
+        // A document must not stop the process, nor the other documents.
+        guard let gap = gap(resp: resp, http: http, loginsByData(withDocuments: true)) ?? openedLoopback(resp: resp, http: http),
+            !settings.client.acceptedGaps.contains(gap.key)
+        else { return [] }
+        return [.warning(.standard, key: gap.key, "\(gap.message). If that is meant, add \(gap.key) to client.accepted_gaps")]
+    }
+
+    /// client.password closes the HTTP ports too. With http.password alone, an open Redis port would be the next gap.
+    private func gap(resp: [Entrance], http: [Entrance], _ logins: [String: String]) -> SettingsError? {
+        gap(at: resp, "redis", closedBy: .clientPassword, logins)
+            ?? gap(at: http, "http", closedBy: resp.isEmpty ? .httpPassword : .clientPassword, logins)
     }
 
     private func gap(at open: [Entrance], _ front: String, closedBy key: SettingKey, _ logins: [String: String]) -> SettingsError? {
@@ -36,10 +45,15 @@ struct OpenData {
         return nil
     }
 
-    /// Without any guard, a port stays on loopback in place of a password. A web server undoes that.
-    private func openedLoopback(among open: [Entrance]) -> SettingsError? {
+    /// Without any guard, a port stays on loopback in place of a password. A web server or a load balancer undoes that.
+    private func openedLoopback(resp: [Entrance], http: [Entrance]) -> SettingsError? {
         let gateway: Settings.Gateway = settings.http.gateway
-        guard !open.isEmpty, settings.http.allowlist.isEmpty, gateway.forwardedAllowlist.isEmpty, gateway.acl.allowsByDefault else { return nil }
+        if !resp.isEmpty, settings.listen.expectsProxyHeader, settings.listen.allowlist.isEmpty {
+            let problem: String =
+                "the Redis port is set up for a load balancer but has no password, so every client of that balancer can run commands"
+            return .gap(.standard, key: SettingKey.clientPassword.path, "\(problem). \(cure(.clientPassword))")
+        }
+        guard !http.isEmpty, settings.http.allowlist.isEmpty, gateway.forwardedAllowlist.isEmpty, gateway.acl.allowsByDefault else { return nil }
         let problem: String = "the HTTP port is set up for a web server but has no password, so every client of that server can run commands"
         return .gap(.standard, key: SettingKey.httpPassword.path, "\(problem). \(cure(.httpPassword))")
     }
@@ -54,17 +68,18 @@ struct OpenData {
     }
 
     /// For the data of each pool that has a login anywhere, the setting of one such login.
-    private var loginsByData: [String: String] {
+    private func loginsByData(withDocuments: Bool) -> [String: String] {
         var logins: [String: String] = [:]
         func note(_ login: String?, for service: Settings.Service) {
             for data in data(of: service) where logins[data] == nil {
                 logins[data] = login
             }
         }
-        for service in settings.services where service.credentials != nil {
+        for service in settings.services where service.credentials.map({ withDocuments || !$0.isDocumented }) == true {
             note("the password of the service \(service.name)", for: service)
         }
         for pool in settings.pools where pool.routes.isEmpty && pool.redis.credentials != nil && logins[Self.data(of: pool)] == nil {
+            guard withDocuments || !resolved.isDocumented(pool: pool.name) else { continue }
             logins[Self.data(of: pool)] = pool.redis.credentials == settings.redis.credentials ? "redis.password" : "\(pool.settingsPrefix).password"
         }
         let gatewayLogin: String? = gatewayLogin

@@ -2,7 +2,7 @@ import Access
 import Gateway
 import Settings
 
-/// Compares what the clients of one HTTP port may do under the written settings and under others, command by command.
+/// Compares what the clients of one HTTP port may do under the written rules and under others, command by command.
 struct RightsComparison {
     /// What a client may do under the written settings and under the others; nil where it is not admitted.
     private typealias Trials = (written: CommandTrial?, other: CommandTrial?)
@@ -26,7 +26,7 @@ struct RightsComparison {
     }
 
     var differs: Bool {
-        let found: Bool? = first { _, trials, commands in
+        let found: Bool? = first { trials, commands in
             let isAlike: Bool = commands.allSatisfy { command in
                 !Self.exceeds(trials.written, trials.other, in: command) && !Self.exceeds(trials.other, trials.written, in: command)
             }
@@ -36,9 +36,9 @@ struct RightsComparison {
     }
 
     /// An example of a use of data that only the written settings allow.
-    var excess: (login: String, command: String)? {
-        first { login, trials, commands in
-            commands.first { $0.usesData && Self.exceeds(trials.written, trials.other, in: $0) }.map { (login.name, $0.name.uppercased()) }
+    var excess: String? {
+        first { trials, commands in
+            commands.first { $0.usesData && trials.written?.isAllowed($0) == true && trials.other?.isAllowed($0) != true }?.name.uppercased()
         }
     }
 
@@ -48,14 +48,14 @@ struct RightsComparison {
         return one.isAllowed(command, unlike: other)
     }
 
-    private func first<Result>(_ find: (GatewayAudience.Login, Trials, [SampleCommand]) -> Result?) -> Result? {
+    private func first<Result>(_ find: (Trials, [SampleCommand]) -> Result?) -> Result? {
         for login in logins {
             let rules: GatewayRules = written.rules(for: login)
             let otherRules: GatewayRules = other.rules(for: login)
             let commands: [SampleCommand] = SampleCommand.distinguished(by: rules)
             for origin in origins {
                 let trials: Trials = (written.trial(of: login, from: origin, rules), other.trial(of: login, from: origin, otherRules))
-                if let result = find(login, trials, commands) { return result }
+                if let result = find(trials, commands) { return result }
             }
         }
         return nil

@@ -1,33 +1,49 @@
 import Access
+import Bytes
 import RESP
 import Settings
 
-/// Names in `http.acl` that are not Redis commands: those of a module, or a mistake that makes a denial ineffective.
-package enum UnknownRuleCommands {
-    package static func names(in settings: Settings) -> [String] {
-        var names: [String] = []
-        for rule in settings.http.gateway.access.rules {
-            for case .named(let name, let subcommand) in rule.allowed + rule.denied {
-                let text = String(decoding: name + (subcommand.map { [UInt8(ascii: "|")] + $0 } ?? []), as: UTF8.self)
-                if !isKnown(name, subcommand), !names.contains(text) { names.append(text) }
-            }
-        }
-        return names
+/// Finds the words of rules that name no command of Redis. Such a denial denies nothing.
+struct UnknownRuleCommands {
+    private let loaded: LoadedSettings
+
+    init(_ loaded: LoadedSettings) { self.loaded = loaded }
+
+    var remarks: [SettingsError] {
+        let gateway: Settings.Gateway = loaded.settings.http.gateway
+        return remarks(about: gateway.acl.rules, of: .httpACL) + remarks(about: gateway.tokens.flatMap(\.rules), of: .httpTokens)
     }
 
-    private static func isKnown(_ name: [UInt8], _ subcommand: [UInt8]?) -> Bool {
-        let table = CommandTable.standard
-        let second = subcommand ?? []
-        guard let place = table.place(of: name.span, second: second.span) else { return false }
+    private func remarks(about rules: [CommandRule], of key: SettingKey) -> [SettingsError] {
+        let source: SettingSource = loaded.resolved.source(of: key)
+        let denials: String = Self.unknownWords(rules.flatMap(\.denied), sign: "-").joined(separator: " ")
+        let allowances: String = Self.unknownWords(rules.flatMap(\.allowed), sign: "+").joined(separator: " ")
+        let grammar: String = "Write each command in full, with a space between them; the only category is @admin, and `-*` denies all"
+        let refusal: SettingsError = .refusal(
+            source, key: key.path,
+            "Redis has no command for `\(denials)`, so clients may run what it was meant to deny. \(grammar). For other commands, let Redis decide by user="
+        )
+        let warning: SettingsError = .warning(
+            source, key: key.path, "Redis has no command for `\(allowances)`, so it allows nothing unless a module adds that command")
+        return (denials.isEmpty ? [] : [refusal]) + (allowances.isEmpty ? [] : [warning])
+    }
+
+    private static func unknownWords(_ commands: [CommandRule.CommandName], sign: String) -> [String] {
+        var seen: Set<String> = []
+        return commands.filter { !isKnown($0, trustsModules: sign == "-") && seen.insert($0.text).inserted }.map { sign + $0.text }
+    }
+
+    private static func isKnown(_ command: CommandRule.CommandName, trustsModules: Bool) -> Bool {
+        guard case .named(let name, let subcommand) = command else { return true }
+        let table: CommandTable = .standard
+        let second: [UInt8] = subcommand ?? []
+        guard let place = table.place(of: name.span, second: second.span) else { return trustsModules && isOfModule(name) }
         return subcommand == nil || !table.isContainer(place)
     }
 
-    /// Returns the warning about them; nil if there are none.
-    package static func warning(_ settings: Settings) -> String? {
-        let names = names(in: settings)
-        guard !names.isEmpty else { return nil }
-        let categories: String = names.contains { $0.hasPrefix("@") } ? "; the only category that rules know is @admin" : ""
-        return
-            "http.acl: Redis has no command \(names.joined(separator: ", ")); the rule matches nothing unless a module adds that command\(categories)"
+    /// The commands of modules are two words with a dot between them.
+    private static func isOfModule(_ name: [UInt8]) -> Bool {
+        let isPlain: Bool = name.allSatisfy { ASCII.lowercased($0) != ASCII.uppercased($0) || ASCII.isDigit($0) || "._-".utf8.contains($0) }
+        return isPlain && name.split(separator: UInt8(ascii: ".")).count > 1
     }
 }

@@ -176,11 +176,6 @@ package struct TLSContexts: Sendable {
                 log.warning("certificates are not checked; anybody on the network path can read and change the data", metadata: ["leg": "\(name)"])
             }
         }
-        for (front, tls, addresses) in [
-            ("listen", settings.listen.tls, settings.listen.tlsAddresses), ("http", settings.http.tls, settings.http.tlsAddresses),
-        ] where tls != nil && addresses.isEmpty {
-            log.warning("a certificate is set, but no tls_address", metadata: ["missing": "\(front).tls_address"])
-        }
         for problem in emptyFolders(of: settings) { log.warning("\(problem)") }
         warnOfReadableKeys(settings, log)
     }

@@ -31,7 +31,7 @@ package enum ACLText {
     private static func definition(of user: String?, setting: String, _ rules: [String]) -> [String] {
         let named = user == "default" ? nil : user
         let name = named ?? (setting.hasSuffix(".watch_user") ? "mastergate-watch" : "mastergate")
-        let line = "ACL SETUSER \(name) on >PASSWORD resetkeys resetchannels \(rules.joined(separator: " "))"
+        let line = "ACL SETUSER \(PromptWord.text(name)) on >PASSWORD resetkeys resetchannels \(rules.joined(separator: " "))"
         return named == nil ? [line, "# then set \(setting): \(name)"] : [line]
     }
 }

@@ -88,7 +88,7 @@ struct AccessRules {
         for (user, rights) in access.rightsMissingForSentinels.sorted(by: { $0.key < $1.key }) where !rights.isEmpty {
             list.add(
                 .promotionRefused, .warning, at: server, "the sentinels' user \(user) lacks the rights to change the role of \(server)",
-                fix: [.runThere("ACL SETUSER \(user) \(RedisRight.rules(of: rights).joined(separator: " "))"), .keepUser])
+                fix: [.runThere("ACL SETUSER \(PromptWord.text(user)) \(RedisRight.rules(of: rights).joined(separator: " "))"), .keepUser])
         }
     }
 
@@ -104,7 +104,7 @@ struct AccessRules {
             list.add(
                 .masterauth, .warning, at: server.address,
                 "\(server.address) lacks the masteruser \(user) or its rights, so no replica can follow it",
-                fix: [.runThere("ACL SETUSER \(user) on >PASSWORD +psync +replconf +ping"), .keepUser])
+                fix: [.runThere("ACL SETUSER \(PromptWord.text(user)) on >PASSWORD +psync +replconf +ping"), .keepUser])
         }
     }
 
@@ -121,7 +121,7 @@ struct AccessRules {
         if !patterns.isEmpty {
             list.add(
                 .userMissing, .warning, at: server, "the user \(user) lacks key or channel patterns at \(server) that it has at the master",
-                fix: [.runThere("ACL SETUSER \(user) \(patterns.joined(separator: " "))"), .keepUser])
+                fix: [.runThere("ACL SETUSER \(PromptWord.text(user)) \(patterns.joined(separator: " "))"), .keepUser])
         }
         // Different rules can allow the same commands, and each version of Redis words them in its own way.
         if access.users == nil, Set(rules).symmetricDifference(mastersRules).contains(where: { $0.hasPrefix("+") || $0.hasPrefix("-") }) {

@@ -169,7 +169,7 @@ package struct ContactFault: Sendable, CustomStringConvertible {
             return Explanation(problem: "\(who) has no password, so \(login.password) is not needed", hint: nil, steps: ["Remove \(login.password)."])
         case .forbidden:
             let grant: [Fix.Step] = [
-                .runThere("ACL SETUSER \(contact.user ?? "default") \(ACLText.sentinelRules.joined(separator: " "))"), .keepUser,
+                .runThere("ACL SETUSER \(PromptWord.text(contact.user ?? "default")) \(ACLText.sentinelRules.joined(separator: " "))"), .keepUser,
             ]
             return Explanation(
                 problem: "\(who) does not let \(login.user) do what is needed (\(failure))", hint: "`mastergate doctor --acl` prints the rights",

@@ -19,8 +19,6 @@ package enum FindingKind: String, CaseIterable, Sendable {
     case certificateEnds = "certificate-ends"
     case paused
     case reloadRefused = "reload-refused"
-    case clientsUnnamed = "clients-unnamed"
-    case proxyUntrusted = "proxy-untrusted"
     case crossSlot = "cross-slot"
 
     case noQuorum = "no-quorum"
@@ -74,7 +72,7 @@ package enum FindingKind: String, CaseIterable, Sendable {
     package var isLoggedAsEvent: Bool {
         switch self {
         case .notServing, .documentRefused, .noMaster, .unknownMaster, .loading, .slowMaster, .moveStuck, .paused: true
-        case .sentinelDown, .sentinelsDisarmed, .shortHold, .staleMaster, .reloadRefused, .clientsUnnamed, .proxyUntrusted: true
+        case .sentinelDown, .sentinelsDisarmed, .shortHold, .staleMaster, .reloadRefused: true
         default: false
         }
     }

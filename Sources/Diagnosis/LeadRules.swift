@@ -45,7 +45,9 @@ struct LeadRules {
         return switch obstacle.kind {
         case .commandRefused:
             [
-                .run("ACL SETUSER \(user) +info \(Self.sentinelRules.joined(separator: " ")) resetchannels &*", after: "At each sentinel, run"),
+                .run(
+                    "ACL SETUSER \(PromptWord.text(user)) +info \(Self.sentinelRules.joined(separator: " ")) resetchannels &*",
+                    after: "At each sentinel, run"),
                 .keepUser,
             ]
         case .unknownKind: ["Use a release of Mastergate that has been tested with this version of the sentinels."]

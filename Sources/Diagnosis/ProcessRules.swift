@@ -1,4 +1,3 @@
-import Access
 import Observability
 
 /// What a running instance knows of itself, apart from its pools.
@@ -9,8 +8,6 @@ package struct ProcessEvidence {
     package var refusedDocuments: [String] = []
     /// Why the files are not in force as they are written.
     package var reloadProblems: [String] = []
-    /// The address of a web server that has lately made each mistake.
-    package var proxyMistakes: [ProxyMistake: String] = [:]
     /// The pools whose clients have got CROSSSLOT since the routes or the Redis port last changed.
     package var poolsWithCrossSlot: [String] = []
 
@@ -33,10 +30,6 @@ struct ProcessRules {
         }
         checkReload()
         checkCrossSlot()
-        for mistake in ProxyMistake.allCases {
-            guard let proxy = process.proxyMistakes[mistake] else { continue }
-            list.add(mistake == .namesNoClient ? .clientsUnnamed : .proxyUntrusted, .warning, mistake.problem(of: proxy), fix: mistake.fix)
-        }
     }
 
     /// Libraries often swallow this error, so nobody else tells the operator.
@@ -61,28 +54,5 @@ struct ProcessRules {
                 .run("mastergate reload", after: "Correct the file, or take the change back, and run"),
                 .run("mastergate upgrade", after: "To keep a setting that needs a restart, restart Mastergate instead, or run"),
             ])
-    }
-}
-
-extension ProxyMistake {
-    package func problem(of proxy: String) -> String {
-        let cause: String =
-            switch self {
-            case .namesNoClient: "the trusted proxy \(proxy) sends requests that name no client"
-            case .isUntrusted: "\(proxy) forwards requests, but is no trusted proxy"
-            }
-        return "\(cause), so no allowlist or rule judges the addresses of its clients"
-    }
-
-    package var fix: Fix {
-        let steps: [Fix.Step] =
-            switch self {
-            case .namesNoClient:
-                [
-                    "Let the web server write the header of http.forwarded_header. In nginx, that is `proxy_set_header X-Forwarded-For $remote_addr;`."
-                ]
-            case .isUntrusted: ["If that is your web server, add it to http.trusted_proxies, and its clients' networks to http.forwarded_allow."]
-            }
-        return Fix(steps + ["If such requests are meant, add http.trusted_proxies to client.accepted_gaps."])
     }
 }

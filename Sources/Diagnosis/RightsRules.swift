@@ -19,7 +19,7 @@ struct RightsRules {
             list.add(
                 .rightsMissing, severity(without: rights, at: server), at: server.address,
                 "the user \(user)\(setting(of: user)) at \(server.address) lacks rights for \(Self.listed(rights.map(\.purpose)))",
-                fix: [.runThere("ACL SETUSER \(user) \(RedisRight.rules(of: rights).joined(separator: " "))"), .keepUser])
+                fix: [.runThere("ACL SETUSER \(PromptWord.text(user)) \(RedisRight.rules(of: rights).joined(separator: " "))"), .keepUser])
         }
     }
 

@@ -115,7 +115,7 @@ struct SentinelRules {
         list.add(
             .rightsMissing, missesEvents || pool.settings.redis.insistsOnReplacement ? .warning : .notice, at: sentinel.address,
             "the user \(user) at the sentinel \(sentinel.address) lacks rights for \(purposes.reversed().compactMap(\.self).joined(separator: " and "))",
-            fix: [.runThere("ACL SETUSER \(user) \(rules.joined(separator: " "))"), .keepUser])
+            fix: [.runThere("ACL SETUSER \(PromptWord.text(user)) \(rules.joined(separator: " "))"), .keepUser])
     }
 
     /// Finds the servers that have answered Mastergate while the sentinel waited in vain.

@@ -35,7 +35,12 @@ public struct GatewayClient: Sendable {
                 []
             }
         self.init(login: login, from: ClientAddress(head, in: bytes, peer: peer, rules), rules)
-        if isMethodBound, writeRefusal == nil, rules.isReadOnlyGet, head.method == .get || head.method == .head { writeRefusal = .readOnlyMethod }
+        guard isMethodBound, writeRefusal == nil, head.method == .get || head.method == .head else { return }
+        if rules.isReadOnlyGet {
+            writeRefusal = .readOnlyMethod
+        } else if rules.doubtsPage(of: head, in: bytes) {
+            writeRefusal = .writeOfUnknownPage
+        }
     }
 
     /// - Parameter login: `user:password`, the login of a token, or empty.
@@ -49,7 +54,7 @@ public struct GatewayClient: Sendable {
 
     /// Returns whether a new request of this client would be accepted. After a change of passwords, tokens or allowlists, it may not be.
     public func isAccepted(by rules: GatewayRules) -> Bool {
-        guard address.isAdmitted(by: rules) else { return false }
+        guard address.refusal(by: rules) == nil else { return false }
         guard rules.credentials != nil || rules.asksForToken else { return true }
         if AccessToken.isToken(login) { return BearerToken.rights(of: login.span.extracting(droppingFirst: 1), rules) != .none }
         return BasicCredentials(pair: login)?.isAccepted(by: rules) ?? false
@@ -65,7 +70,7 @@ public struct GatewayClient: Sendable {
     public func connected(from peer: IPAddress?) -> GatewayClient {
         guard !isAddressKnown else { return self }
         var client = self
-        client.address = ClientAddress(peer: peer)
+        client.address = address.replaced(by: peer)
         return client
     }
 }

@@ -16,8 +16,6 @@ public enum GatewayPlan {
     case reply([UInt8])
     /// Run several commands and combine their replies into one response.
     indirect case batch(GatewayBatch)
-    /// Follow one of two plans, once the server has told its commands.
-    indirect case ambiguous(AmbiguousPost)
     /// Switch to a WebSocket.
     indirect case upgrade(WebSocketStart)
     /// Report whether there is a master, or only that the server is running.
@@ -30,7 +28,7 @@ public enum GatewayPlan {
 /// |---|---|
 /// | GET, HEAD | the path: `/SET/key/value`, `/7/GET/key.txt` |
 /// | PUT | the path, with the body as the last argument |
-/// | POST to `/`, or to a path that names no command (``PostedCommand``) | the body, written like a path |
+/// | POST to `/`, `/redis` or `/api/redis` | the body, written like a path |
 /// | POST | the path, with the body, if any, as the last argument; in Webdis's dialect the body alone, and the path is ignored |
 /// | OPTIONS | none |
 public struct GatewayRouter {
@@ -75,20 +73,9 @@ public struct GatewayRouter {
     ) -> GatewayPlan {
         let target: Span<UInt8> = bytes.extracting(head.target)
         let path: Span<UInt8> = target.extracting(RequestTarget(target)?.path ?? 0..<0)
-        let meaning: PostedCommand.Body = rules.isWebdis || path.count < 2 ? .command(unless: []) : PostedCommand.meaning(of: body, besides: path)
-        func plan(isBodyCommand: Bool, into command: inout GatewayCommand) -> GatewayPlan {
-            var router: GatewayRouter = self
-            router.isBodyCommand = isBodyCommand
-            return router.planCommand(head, in: bytes, body: body, framing, into: &command)
-        }
-        guard case .command(let names) = meaning else { return plan(isBodyCommand: false, into: &command) }
-        guard !names.isEmpty else { return plan(isBodyCommand: true, into: &command) }
-        var withValue: GatewayCommand = command
-        let ofValue: GatewayPlan = namingRefusedClient(plan(isBodyCommand: false, into: &withValue), head, in: bytes)
-        let ofCommand: GatewayPlan = namingRefusedClient(plan(isBodyCommand: true, into: &command), head, in: bytes)
-        withValue.holdIfLarge()
-        command.holdIfLarge()
-        return .ambiguous(AmbiguousPost(names: names, bodyAsValue: (ofValue, withValue), bodyAsCommand: (ofCommand, command)))
+        var router: GatewayRouter = self
+        router.isBodyCommand = rules.isWebdis || PostedCommand.isExpected(at: path)
+        return router.planCommand(head, in: bytes, body: body, framing, into: &command)
     }
 
     @inline(always) private func planCommand(
@@ -129,7 +116,8 @@ public struct GatewayRouter {
         }
         if !target.query.isEmpty {
             let parameters = QueryParameters(target.query, in: targetBytes)
-            let allowsJSONP = rules.allowsJSONP || (parameters.callback != nil && !head.isFromBrowser(in: bytes))
+            let isPageAllowed = rules.allowsJSONP && !rules.doubtsPage(of: head, in: bytes)
+            let allowsJSONP = isPageAllowed || (parameters.callback != nil && !head.isFromBrowser(in: bytes))
             if let answer = show(parameters, in: targetBytes, allowsJSONP: allowsJSONP, into: &command) { throw answer }
         }
         if !rules.isWebdis, head.range != nil || rules.hasCacheTTL {
@@ -184,7 +172,7 @@ public struct GatewayRouter {
 
     /// Returns why the command may not run for this client; nil if it may. In that case its Redis user is set.
     @inline(__always) private func refusal(of command: inout GatewayCommand, _ head: RequestHead, in bytes: Span<UInt8>) -> GatewayAnswer? {
-        guard !rules.isOpen else {
+        guard !rules.isOpen || head.hidesPage else {
             return CommandGate.refusalOfAnybody(command.arguments.span, name: command.name, firstArgument: command.firstArgument, rules)
         }
         return refusalByRules(of: &command, head, in: bytes)
@@ -216,7 +204,7 @@ public struct GatewayRouter {
         if parameters.isBase64, !rules.isWebdis { command.presentation.setOption(\.isBase64, true) }
         if let callback = parameters.callback, command.presentation.format.renderer == .json {
             // Plain JSON instead of a call to the page's function would fail without any explanation.
-            guard allowsJSONP else { return GatewayAnswer(status: 400, message: "JSONP is off for browsers; see http.jsonp") }
+            guard allowsJSONP else { return GatewayAnswer(status: 400, message: "JSONP is off for this page; see http.jsonp and http.cors_origins") }
             let callback = text(callback, of: target)
             guard CallbackName.isValid(callback.span, allowsEscapes: rules.isWebdis) else {
                 return GatewayAnswer(status: 400, message: "the JSONP callback is not a JavaScript name")

@@ -79,8 +79,16 @@ public final class GatewayRules: Sendable {
     /// The clients that those proxies may name, and whether that keeps anybody out.
     let forwardedAllowlist: Allowlist
     let limitsForwarded: Bool
-    /// Whether a guard is off if a web server hides the addresses of its clients.
-    let judgesAddresses: Bool
+    /// Whether a guard would be off if a web server hid the addresses of its clients.
+    let refusesHiddenClients: Bool
+    /// Whether a trusted proxy that names no client must be in ``forwardedAllowlist`` itself.
+    let judgesProxies: Bool
+    /// Whether loopback stands in for a login and an allowlist.
+    let keepsToThisMachine: Bool
+    /// Whether other machines reach only ports that ask for a certificate.
+    let certifiesOtherMachines: Bool
+    /// Whether some web pages are kept out.
+    let guardsAgainstPages: Bool
     /// The path below which everything is served, without a final slash; empty for `/`.
     let basePath: [UInt8]
     /// Whether `/livez` and `/readyz` are available.
@@ -115,7 +123,8 @@ public final class GatewayRules: Sendable {
         hasWebSockets: Bool = false, origins: OriginRules = OriginRules([]), hosts: [[UInt8]] = [], localNames: LocalNames = .unchecked,
         allowsJSONP: Bool = true, isReadOnlyGet: Bool = false,
         etagBytesMax: Int = 0, access: CommandAccess = CommandAccess(), tokenLimit: CommandAccess? = nil, trustedProxies: [CIDRRange] = [],
-        forwardedHeader: ForwardedHeader = .both, forwardedAllowlist: Allowlist = Allowlist(), hasAllowlist: Bool = false,
+        forwardedHeader: ForwardedHeader = .both, forwardedAllowlist: Allowlist = Allowlist(), allowlist: Allowlist = Allowlist(),
+        acceptsHiddenClients: Bool = false, acceptsStrangers: Bool = false, certifiesOtherMachines: Bool = false, checksOrigins: Bool? = nil,
         compressionBytesMin: Int = 0, basePath: [UInt8] = [], hasHealth: Bool = false, mapsErrors: Bool = false, hasCacheTTL: Bool = false,
         batchCommandsMax: Int = 10_000, replyBytesMax: Int = 512 << 20, webSocketMessageBytesMax: Int = 1 << 24,
         digest: @escaping Digest = { _ in (0, 0) }, sha1: @escaping SHA1 = { _ in [] }, compress: @escaping Compress = { _ in nil },
@@ -139,17 +148,22 @@ public final class GatewayRules: Sendable {
         self.origins = origins
         self.hosts = hosts
         self.localNames = isWebdis ? .unchecked : localNames
-        self.allowsJSONP = isWebdis || allowsJSONP
+        self.allowsJSONP = allowsJSONP
         self.isReadOnlyGet = isReadOnlyGet
         self.etagBytesMax = etagBytesMax
         self.access = access
         self.tokenLimit = tokenLimit
         passwordLogins = PasswordLogin.named(in: access, credentials)
-        self.forwardedAllowlist = forwardedAllowlist
-        limitsForwarded = forwardedAllowlist.isLimiting
-        judgesAddresses = limitsForwarded || hasAllowlist && forwardedAllowlist.isEmpty || access.rules.contains { $0.range != nil }
+        self.forwardedAllowlist = forwardedAllowlist.isEmpty && !acceptsHiddenClients ? allowlist : forwardedAllowlist
+        limitsForwarded = self.forwardedAllowlist.isLimiting
+        refusesHiddenClients = !acceptsHiddenClients && (limitsForwarded || access.rules.contains { $0.range != nil })
+        judgesProxies = !acceptsHiddenClients && forwardedAllowlist.isLimiting
+        keepsToThisMachine = allowlist.isEmpty && forwardedAllowlist.isEmpty && !acceptsStrangers
+        self.certifiesOtherMachines = certifiesOtherMachines
+        guardsAgainstPages = (checksOrigins ?? !isWebdis) && !origins.allowsAll
         namesUsers = self.credentials != nil || self.access.asksForLogins
-        asksForPeer = notesSender || !access.isOpen || !trustedProxies.isEmpty || limitsForwarded || self.localNames == .checkedOnLoopback
+        let tellsPeersApart = !trustedProxies.isEmpty || limitsForwarded || certifiesOtherMachines || self.localNames == .checkedOnLoopback
+        asksForPeer = notesSender || !access.isOpen || tellsPeersApart
         isOpen = access.isOpen && !isReadOnlyGet
         self.trustedProxies = trustedProxies
         self.forwardedHeader = forwardedHeader
@@ -170,12 +184,18 @@ public final class GatewayRules: Sendable {
     }
 
     /// Returns whether the gateway believes what `peer` says of its clients. It is nil over a Unix socket.
-    public func trusts(_ peer: IPAddress?) -> Bool { peer.map { address in trustedProxies.contains { $0.contains(address) } } ?? limitsForwarded }
+    func trusts(_ peer: IPAddress?) -> Bool { peer.map { address in trustedProxies.contains { $0.contains(address) } } ?? limitsForwarded }
+
+    /// Returns whether any page may have made a browser send this request. A browser adds a password by itself, but no token.
+    func doubtsPage(of head: RequestHead, in bytes: Span<UInt8>) -> Bool {
+        head.hidesPage && guardsAgainstPages && !(asksForLogin && BearerToken.place(head, in: bytes) != nil)
+    }
 
     /// Returns whether every login has the same rights under both rules.
     public func hasSameRights(as other: GatewayRules) -> Bool {
         access == other.access && credentials == other.credentials && token == other.token && readOnlyToken == other.readOnlyToken
             && tokens == other.tokens && tokenLimit == other.tokenLimit && forwardedAllowlist == other.forwardedAllowlist
+            && refusesHiddenClients == other.refusesHiddenClients && judgesProxies == other.judgesProxies
     }
 
     /// Whether two clients may get different responses to the same request.

@@ -153,17 +153,14 @@ public struct HTTPIntake {
             memo.user = shown.isAccepted(by: rules) ? Array(shown.pair.prefix { $0 != UInt8(ascii: ":") }) : nil
         }
         if rules.notesSender { memo.sender = Self.sender(head, in: headSpan, peer, rules) }
-        if rules.limitsForwarded, !ClientAddress(head, in: headSpan, peer: peer, rules).isAdmitted(by: rules) {
-            return (refuse(head, headSpan, .addressNotAllowed, rules, peer, command), headBytes)
-        }
-        if rules.hasHealth, !head.declaresBody, let question = HealthQuestion(head, in: headSpan, rules) {
-            return (planned(.health(question, ResponseFraming(head, in: headSpan, rules)), command), headBytes)
-        }
-        if let refusal = Self.refusal(of: head, headSpan, peer, rules, &memo) {
+        // A load balancer's own checks name no client.
+        let question = rules.hasHealth && !head.declaresBody ? HealthQuestion(head, in: headSpan, rules) : nil
+        if head.isForwarded || rules.judgesProxies && question == nil, let refusal = Self.refusal(ofAddressIn: head, headSpan, peer, rules) {
             return (refuse(head, headSpan, refusal, rules, peer, command), headBytes)
         }
-        if rules.judgesAddresses {
-            memo.hasHiddenClient = ProxyCheck.hidesClient(head, in: headSpan, peer: peer, rules)
+        if let question { return (planned(.health(question, ResponseFraming(head, in: headSpan, rules)), command), headBytes) }
+        if let refusal = Self.refusal(of: head, headSpan, peer, rules, &memo) {
+            return (refuse(head, headSpan, refusal, rules, peer, command), headBytes)
         }
         guard rules.basePath.isEmpty else { return readBelowBasePath(head, headSpan, bytes, rules, peer, memo.sender, &command) }
         return read(head, headSpan, bytes, rules, peer, memo.sender, &command)
@@ -261,7 +258,7 @@ public struct HTTPIntake {
         let isLast =
             switch plan {
             case .respond(_, let framing), .health(_, let framing): !framing.keepAlive
-            case .run, .reply, .ambiguous: !command.presentation.framing.keepAlive
+            case .run, .reply: !command.presentation.framing.keepAlive
             case .batch(let batch): !batch.answer.presentation.framing.keepAlive
             case .upgrade: false
             }
@@ -291,7 +288,14 @@ public struct HTTPIntake {
             if let answer = refusalOfNames(head, bytes, peer, rules) { return answer }
             if !namesServer { memo.findings.insert(finding) }
         }
-        return refusalOfCredentials(head, bytes, rules)
+        guard !rules.asksForLogin else { return refusalOfCredentials(head, bytes, rules) }
+        return head.isForwarded || head.isSurelyFromBrowser ? StrangerCheck.refusal(of: head, in: bytes, peer: peer, rules) : nil
+    }
+
+    @inline(never) private static func refusal(ofAddressIn head: RequestHead, _ bytes: Span<UInt8>, _ peer: IPAddress?, _ rules: GatewayRules)
+        -> GatewayAnswer?
+    {
+        rules.refusesHiddenClients || rules.limitsForwarded ? ClientAddress(head, in: bytes, peer: peer, rules).refusal(by: rules) : nil
     }
 
     /// Returns the refusal of the host that a request names, or of the page that sent it; nil if both are acceptable.
@@ -308,7 +312,7 @@ public struct HTTPIntake {
         {
             return .misdirected
         }
-        return !rules.isWebdis && rules.origins.refuse(head, in: bytes) ? .foreignPage : nil
+        return rules.guardsAgainstPages && rules.origins.refuse(head, in: bytes) ? .foreignPage : nil
     }
 
     /// Returns who sends a request. The password is a part of the login, so that nobody can use up another's rate.
@@ -321,7 +325,7 @@ public struct HTTPIntake {
 
     private static func refusalOfCredentials(_ head: RequestHead, _ bytes: Span<UInt8>, _ rules: GatewayRules) -> GatewayAnswer? {
         // A browser sends OPTIONS before it knows about any password. The response reveals nothing.
-        guard rules.asksForLogin, head.method != .options else { return nil }
+        guard head.method != .options else { return nil }
         if !rules.isWebdis, let token = BearerToken.place(head, in: bytes) {
             return BearerToken.withToken(at: token, of: head, in: bytes, rules) { BearerToken.rights(of: $0, rules) == .none ? .wrongToken : nil }
         }

@@ -66,12 +66,13 @@ extension RequestHead {
         case 14 where ASCII.equalsIgnoringCase(name, "content-length"):
             return takeContentLength(bytes.extracting(value))
         case 14 where ASCII.equalsIgnoringCase(name, "sec-fetch-site"):
+            signs.insert(.fetchSite)
             // Any other value means a page of another origin.
             let site = bytes.extracting(value)
             if !ASCII.equalsIgnoringCase(site, "same-origin"), !ASCII.equalsIgnoringCase(site, "none") { isOfOtherOrigin = true }
         case 17 where ASCII.equalsIgnoringCase(name, "transfer-encoding"):
             return takeTransferEncoding(value, in: bytes)
-        default: break
+        default: signs.formUnion(SenderSigns(name, value: bytes.extracting(value)))
         }
         return nil
     }

@@ -22,9 +22,6 @@ public struct FieldMemo: Sendable {
     public var wantsUser = false
     public var user: [UInt8]?
 
-    /// Whether a web server has passed on a request without a credible address of its client. The reader resets it.
-    public var hasHiddenClient = false
-
     public struct Sender: Sendable {
         /// The hash of its credentials; 0 if there are none.
         public var login: UInt64 = 0

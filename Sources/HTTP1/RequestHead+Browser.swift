@@ -1,13 +1,19 @@
 import Bytes
 
 extension RequestHead {
-    /// Returns whether a browser sent the request. Browsers call themselves Mozilla, unless the user has changed that, and state
-    /// the origin and purpose of a request.
+    /// Whether a proxy has passed the request on, and names its client in any of the usual fields.
+    public var isForwarded: Bool { signs.contains(.forwarded) }
+
+    /// Whether the request has a field that browsers send and libraries do not.
+    public var isSurelyFromBrowser: Bool { !signs.isDisjoint(with: [.browserAgent, .fetchSite, .referrer]) }
+
+    /// Whether a browser does not say which page has sent the request. Any page can cause that at a plain address other than loopback.
+    public var hidesPage: Bool { signs.subtracting(.forwarded) == .browserAgent && origin == nil }
+
+    /// Returns whether a browser may have sent the request. Some libraries state an origin or a purpose too.
     ///
     /// Source: https://www.w3.org/TR/fetch-metadata/
     public func isFromBrowser(in bytes: Span<UInt8>) -> Bool {
-        if origin != nil || bytes.extracting(field("user-agent", in: bytes) ?? 0..<0).begins(with: "Mozilla/") { return true }
-        return field("sec-fetch-site", in: bytes) != nil || field("sec-fetch-mode", in: bytes) != nil
-            || field("sec-fetch-dest", in: bytes) != nil || field("referer", in: bytes) != nil
+        origin != nil || isSurelyFromBrowser || field("sec-fetch-mode", in: bytes) != nil || field("sec-fetch-dest", in: bytes) != nil
     }
 }

@@ -43,6 +43,7 @@ public struct RequestHead: Equatable, Sendable {
     /// Whether a browser states in `Sec-Fetch-Site` that a page of another origin sent the request, even one of the same site.
     /// Source: https://www.w3.org/TR/fetch-metadata/
     public internal(set) var isOfOtherOrigin = false
+    var signs: SenderSigns = []
     /// The range of the field lines.
     public internal(set) var fieldLines = 0..<0
     /// The value of `Upgrade` if `Connection` lists it; otherwise the field is not meant for us (RFC 9110, section 7.8).
@@ -94,6 +95,7 @@ public struct RequestHead: Equatable, Sendable {
         hasUnknownCoding = other.hasUnknownCoding
         expects100 = other.expects100
         isOfOtherOrigin = other.isOfOtherOrigin
+        signs = other.signs
         fieldLines = (other.fieldLines.lowerBound &+ distance)..<(other.fieldLines.upperBound &+ distance)
         _host = other._host.moved(by: distance)
         _ifNoneMatch = other._ifNoneMatch.moved(by: distance)

@@ -221,18 +221,6 @@ struct CommandRunner {
         return true
     }
 
-    /// Plans the request once the server has said whether its path names a command.
-    func settle(_ post: AmbiguousPost) -> Bool {
-        let shown: ReplyPresentation = post.bodyAsCommand.command.presentation
-        guard let isValue = context.commands.mayInclude(anyOf: post.names, at: pool, identity: identity(of: shown)) else {
-            return client.inFlight.isEmpty && waitForLink(shown)
-        }
-        stopWaiting()
-        let reading: AmbiguousPost.Reading = isValue ? post.bodyAsValue : post.bodyAsCommand
-        client.planned(reading.plan, reading.command)
-        return true
-    }
-
     // MARK: Admission
 
     private func identity(of shown: borrowing ReplyPresentation) -> Int {

@@ -330,7 +330,6 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if rules.namesUsers { http.fieldMemo.wantsUser = !context.accounts.knowsUser(of: carrier ?? owner) }
         var step = readInput { intake.next($0, rules, peer: peer, &http.fieldMemo, into: &slot.command) }
         if http.fieldMemo.wantsUser { http.meter.noteUser(step, &http.fieldMemo, of: carrier ?? owner) }
-        if http.fieldMemo.hasHiddenClient { http.reportHiddenClient(behind: socket?.peer?.ip, rules) }
         if context.rates != nil || context.accessLog != nil { step = http.meter.watched(step, slot.command, of: self, by: http.fieldMemo.sender) }
         switch consume step {
         case .needInput:
@@ -355,7 +354,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         return true
     }
 
-    /// Adds the plan for a large or ambiguous request, which was made elsewhere.
+    /// Adds the plan for a large request, which was made elsewhere.
     func planned(_ plan: GatewayPlan, _ command: GatewayCommand) {
         intake.took(plan, command)
         add(plan, command)
@@ -373,7 +372,6 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             let answer: GatewayAnswer = question == .isRunning ? .alive : context.awaitsDocuments ? .documentsUnknown : isReady ? .ready : .notReady
             work.backlog.append(.respond(answer, isLast ? framing.closing : framing))
         case .upgrade(let start): work.backlog.append(.upgrade(start))
-        case .ambiguous(let post): work.backlog.append(.settle(post))
         case .reply(let reply): work.backlog.append(.reply(command.presentation, reply))
         case .batch(let batch):
             if isLast { batch.answer.endConnection() }
@@ -397,7 +395,6 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         switch step {
         case .run(let command): return sender.run(command)
         case .batch(let batch): return BatchRunner(client: self).run(batch)
-        case .settle(let post): return sender.settle(post)
         case _ where !inFlight.isEmpty: return false
         case .subscription(let subscription, let command): return webSocket?.change(subscription, command) ?? true
         case .respond(let answer, let framing): responder.respond(answer, framing)

@@ -36,8 +36,6 @@ package final class HTTPLoopState {
     var hubs = ChannelHubs()
     /// Those of each of the loop's services.
     package var rules: [GatewayRules] = []
-    /// The second in which the control loop was last told of each mistake.
-    private var reportedMistakes: [ProxyMistake: Int] = [:]
 
     package init(_ context: LoopContext) {
         self.context = context
@@ -53,16 +51,6 @@ package final class HTTPLoopState {
 
     /// Forgets the remembered header fields, because the limits for requests may have changed.
     package func settingsChanged() { (fieldMemo, pipelineMax) = (FieldMemo(), context.settings.http.maxPipeline) }
-
-    /// - Parameter proxy: nil over a Unix socket.
-    @inline(never) func reportHiddenClient(behind proxy: IPAddress?, _ rules: GatewayRules) {
-        fieldMemo.hasHiddenClient = false
-        let mistake: ProxyMistake = rules.trusts(proxy) ? .namesNoClient : .isUntrusted
-        let second: Int = context.loop.nowMilliseconds / 1000
-        guard reportedMistakes.updateValue(second, forKey: mistake) != second else { return }
-        guard !context.settings.client.acceptedGaps.contains(SettingKey.httpTrustedProxies.path) else { return }
-        context.events?.saw(mistake, of: proxy?.description ?? "(Unix socket)")
-    }
 
     package func follow(_ move: ServiceMove, of service: Int) { hubs.follow(move, of: service) }
 

@@ -30,7 +30,7 @@ struct LastingRights {
     private func refusal(of command: GatewayCommand, _ sender: GatewayClient) -> GatewayAnswer? {
         let (sender, rules) = (sender.connected(from: client.socket?.peer?.ip), client.rules)
         guard sender.isAccepted(by: rules) else {
-            return sender.address.isAdmitted(by: rules) ? rules.credentials == nil ? .wrongToken : .unauthorized : .addressNotAllowed
+            return sender.address.refusal(by: rules) ?? (rules.credentials == nil ? .wrongToken : .unauthorized)
         }
         return command.refusal(of: sender, rules) ?? (CommandGate(sender, rules).redisUser == command.presentation.redisUser ? nil : .forbidden)
     }

@@ -33,7 +33,7 @@ package final class RequestMeter {
         let user = memo.user.take()
         memo.wantsUser = false
         switch step {
-        case .plan(.run), .plan(.batch), .plan(.upgrade), .plan(.ambiguous), .bodyBegins:
+        case .plan(.run), .plan(.batch), .plan(.upgrade), .bodyBegins:
             context.accounts.note(gatewayUser: String(decoding: user ?? [], as: UTF8.self), of: owner)
         default: break
         }
@@ -45,7 +45,7 @@ package final class RequestMeter {
     {
         var (words, charged): ([String], (count: Int, framing: ResponseFraming)?) = (["-"], nil)
         switch step {
-        case .plan(.run), .plan(.reply), .plan(.ambiguous):
+        case .plan(.run), .plan(.reply):
             if context.accessLog != nil { words = context.shownWords(of: Array(command.arguments.prefix(Self.shownBytes)).span) }
             charged = (1, command.presentation.framing)
         case .plan(.batch(let batch)):

@@ -11,8 +11,6 @@ final class UnfinishedWork {
         /// Tell the waiting client to send its body (`100 Continue`, RFC 9110, section 10.1.1).
         case proceed
         case run(GatewayCommand)
-        /// Ask the server whether the path names a command. Nothing is planned behind this step.
-        case settle(AmbiguousPost)
         /// Answer with a reply that is already known.
         case reply(ReplyPresentation, [UInt8])
         /// Switch to a WebSocket.
@@ -27,7 +25,7 @@ final class UnfinishedWork {
         fileprivate var commandCount: Int {
             switch self {
             case .run(let command): command.presentation.isPreface ? 0 : 1
-            case .settle, .subscription: 1
+            case .subscription: 1
             case .batch(let batch): batch.remainingCount
             case .respond, .proceed, .reply, .upgrade, .refuseAfterSubscription: 0
             }
@@ -36,7 +34,6 @@ final class UnfinishedWork {
         fileprivate var heldBytes: Int {
             switch self {
             case .run(let command), .subscription(_, let command): command.arguments.count
-            case .settle(let post): post.bodyAsValue.command.arguments.count + post.bodyAsCommand.command.arguments.count
             case .batch(let batch): batch.heldBytes
             case .respond, .proceed, .reply, .upgrade, .refuseAfterSubscription: 0
             }
@@ -87,7 +84,6 @@ final class UnfinishedWork {
         guard webSocket == nil, stream == nil, returned?.isEmpty ?? true, let step = backlog.first else { return nil }
         switch step {
         case .run(let command): return command.presentation.framing
-        case .settle(let post): return post.bodyAsCommand.command.presentation.framing
         case .batch(let batch): return batch.hasBegun ? nil : batch.answer.presentation.framing
         case .respond, .proceed, .reply, .upgrade, .subscription, .refuseAfterSubscription: return nil
         }

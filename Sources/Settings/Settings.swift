@@ -277,9 +277,16 @@ package struct Settings: Sendable, Equatable {
 
         /// A sentence for the log about what Webdis's dialect allows to web pages; nil in our own dialect, or if nothing listens.
         package var openness: String? {
-            guard gateway.isWebdis, !addresses.isEmpty || !tlsAddresses.isEmpty else { return nil }
+            let admitsAllPages = !gateway.checksOrigins || gateway.corsOrigins.contains("*")
+            guard gateway.isWebdis, admitsAllPages, !addresses.isEmpty || !tlsAddresses.isEmpty else { return nil }
             return "http.dialect webdis answers every web page as Webdis does: whatever page a browser opens that reaches this port can run "
                 + "commands here and read their replies; scripts that http.acl allows by name run commands that it denies"
+        }
+
+        /// Whether other machines reach only ports that ask for a certificate.
+        package var certifiesOtherMachines: Bool {
+            let arePlainPortsLocal = effectiveAddresses.allSatisfy { $0.endpoint.unixPath != nil || $0.endpoint.address?.isLoopback == true }
+            return tls?.requiresClientCertificate == true && arePlainPortsLocal && (!expectsProxyHeader || addresses.isEmpty)
         }
 
         /// For each bound TCP address, whether it is a loopback address.
@@ -300,6 +307,8 @@ package struct Settings: Sendable, Equatable {
         package var webSocketMessageBytesMax: Int
         package var batchCommandsMax: Int
         package var corsOrigins: [String]
+        /// Whether pages of other origins are refused. Webdis answers all.
+        package var checksOrigins: Bool
         package var allowsJSONP: Bool
         /// Empty for any.
         package var hosts: [String]
@@ -319,18 +328,21 @@ package struct Settings: Sendable, Equatable {
         package var acl: CommandAccess
         package var token: Secret?
         package var readOnlyToken: Secret?
-        /// Nil if nobody has said how a token's rights combine with ``acl``. They replace it then.
-        package var tokenRights: TokenRights?
+        /// Whether a token's rights replace ``acl``. Otherwise they narrow it.
+        package var tokensLiftRules: Bool
         /// 0 for none.
         package var heartbeatMilliseconds: Int
         /// Per loop and master.
         package var subscriptionLinks: Int
         package var trustedProxies: [CIDRRange]
+        /// Empty for the port's allowlist.
         package var forwardedAllowlist: Allowlist
         /// `both`, `forwarded` or `x-forwarded-for`.
         package var forwardedHeader: String
-
-        package enum TokenRights: String, Sendable { case replace, narrow }
+        /// Whether a proxy that names no client credibly is judged in its clients' place.
+        package var acceptsHiddenClients: Bool
+        /// Whether the clients of a proxy need neither a login nor a listed address.
+        package var acceptsStrangers: Bool
 
         /// The rules with each token as a login. The tokens without rights of their own may run everything that no rule denies.
         package var access: CommandAccess {
@@ -348,13 +360,16 @@ package struct Settings: Sendable, Equatable {
         /// As written; nil for off.
         package var address: ListenAddress?
         package var allowlist: Allowlist
-        /// The clients that may change something: fail over, pause, resume.
-        package var commandsAllowlist: Allowlist
+        /// The clients that may change something: fail over, pause, resume. Empty for nobody.
+        package var commandRanges: [CIDRRange]
         /// The token that allows the same to other clients; nil for none.
         package var token: Secret?
         /// Accepted values of `Host`, besides those that are always accepted.
         package var hosts: [String]
-        package var hidesKeys: Bool
+        /// Nil to hide them on the admin port if clients need a login.
+        package var hidesKeys: Bool?
+
+        package func takesCommands(from address: IPAddress) -> Bool { commandRanges.contains { $0.contains(address) } }
 
         package var exposure: Exposure {
             Exposure(

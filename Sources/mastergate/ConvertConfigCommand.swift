@@ -1,3 +1,4 @@
+import AccessReview
 import ArgumentParser
 import EventLoop
 import Settings
@@ -13,11 +14,13 @@ struct ConvertConfigCommand: ParsableCommand {
     func run() throws {
         // Only use what the file itself refers to, not variables that would override it.
         let environment = ProcessEnvironment.variables().filter { !$0.key.hasPrefix(SettingKey.environmentPrefix) }
-        let input = SettingsInput(webdisFile: file, environment: environment, readFile: { path in try BoundedFile.read(path) })
+        var input = SettingsInput(webdisFile: file, environment: environment, readFile: { path in try BoundedFile.read(path) })
         do throws(SettingsErrors) {
-            let loaded = try Settings.load(input)
+            let loaded = try Settings.load(input, review: AccessReview.remarks)
             loaded.printWarnings()
-            StandardStreams.writeOutput(loaded.resolved.writtenYAML)
+            // The new file says what Webdis has taken for granted.
+            if !loaded.gapsOfWebdis.isEmpty { input.flags = [(SettingKey.clientAcceptedGaps.flag, loaded.gapsOfWebdis.joined(separator: ","))] }
+            StandardStreams.writeOutput(try Settings.load(input).resolved.writtenYAML)
         } catch {
             StandardStreams.writeError("\(error)\n")
             throw ExitCode.configuration

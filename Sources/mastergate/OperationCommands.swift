@@ -10,7 +10,8 @@ struct AdminOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "The admin.token of the running Mastergate; needed from outside admin.commands_allow (MASTERGATE_ADMIN_TOKEN)", valueName: "token"))
+            "The admin.token of the running Mastergate; needed unless admin.commands_allow is set for this address (MASTERGATE_ADMIN_TOKEN)",
+            valueName: "token"))
     var token: String?
 
     /// Only an error from here comes with the usage of the command itself.

@@ -1,6 +1,6 @@
+import AccessReview
 import ArgumentParser
 import EventLoop
-import Proxy
 import Settings
 
 /// Where the settings come from: the files and flags of a command line, and the environment.
@@ -62,7 +62,7 @@ struct SettingsSource {
         input.documents = documents
         input.listFolder = { path in try BoundedFile.names(in: path) }
         input.isFile = BoundedFile.isRegular
-        return try Settings.load(input)
+        return try Settings.load(input, review: AccessReview.remarks)
     }
 
     /// Loads the settings. If they are invalid, prints one error per line to standard error and ends the command.
@@ -78,7 +78,7 @@ struct SettingsSource {
 }
 
 extension LoadedSettings {
-    func printWarnings() { StandardStreams.writeError(allWarnings.map { "warning: \($0)\n" }.joined()) }
+    func printWarnings() { StandardStreams.writeError(warnings.map { "warning: \($0)\n" }.joined()) }
 
     /// Says which ports other machines will not reach.
     func printConfinements() { StandardStreams.writeError(confinements.map { "note: \($0.reason)\n" }.joined()) }

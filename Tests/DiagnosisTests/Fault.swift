@@ -53,8 +53,6 @@ struct Fault: Sendable, CustomTestStringConvertible {
         Fault(.notServing, .critical, "Kubernetes API") { $0.process.outage = "the documents are unknown" },
         Fault(.documentRefused, .warning, "service account") { $0.process.refusedDocuments = ["secrets are forbidden"] },
         Fault(.reloadRefused, .warning, "mastergate upgrade") { $0.process.reloadProblems = ["threads: changes with a restart only"] },
-        Fault(.clientsUnnamed, .warning, "X-Forwarded-For") { $0.process.proxyMistakes = [.namesNoClient: "10.0.0.2"] },
-        Fault(.proxyUntrusted, .warning, "http.forwarded_allow") { $0.process.proxyMistakes = [.isUntrusted: "10.0.0.2"] },
         Fault(.loading, .critical, "the master is loading") { $0.pool.topology.masterState = .loading },
         Fault(.loading, .critical, "second:6379 is loading", in: .cluster) { $0.pool.cluster?.shards[1].state = "loading" },
         Fault(.slowMaster, .warning, "SCRIPT KILL") { $0.pool.topology.masterState = .slow },

@@ -124,10 +124,6 @@ private struct HTTPFuzz {
                 batch.advance()
                 if case .command(let one) = part { check(one, rules) }
             }
-        case .ambiguous(let post):
-            for case (.run, let reading) in [post.bodyAsValue, post.bodyAsCommand] {
-                check(reading, rules)
-            }
         case .health: break
         case .upgrade(let start): checkResponse(start.response, omitsBody: true)
         case .respond(let answer, let framing):

@@ -47,7 +47,6 @@ import Testing
                 case .plan(.respond(let answer, let framing)): steps.append("\(answer.status)\(framing.keepAlive ? "" : " close")")
                 case .plan(.reply(let reply)): steps.append(String(decoding: reply, as: UTF8.self))
                 case .plan(.upgrade): steps.append("upgrade")
-                case .plan(.ambiguous): steps.append("ambiguous")
                 case .plan(.batch(let batch)): steps.append("batch of \(batch.takeParts().count)")
                 case .plan(.run): steps.append(command.words.joined(separator: " ") + (command.framing.keepAlive ? "" : " close"))
                 }

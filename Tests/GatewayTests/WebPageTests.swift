@@ -248,7 +248,10 @@ private func taken(_ request: String, _ rules: GatewayRules, from peer: String?,
         let isJSON = !query.contains("type=")
         for browser in ["User-Agent: Mozilla/5.0 (X11)\r\n", "Sec-Fetch-Dest: script\r\n", "Referer: http://gw/\r\n"] {
             #expect(try get("/GET/k?\(query)", GatewayRules(allowsJSONP: false), fields: browser).status == (isJSON ? 400 : nil))
-            #expect(try get("/GET/k?\(query)", GatewayRules(allowsJSONP: true), fields: browser).status == nil)
+            #expect(try get("/GET/k?\(query)", GatewayRules(origins: OriginRules(["*"]), allowsJSONP: true), fields: browser).status == nil)
+            // Any page can make a browser hide where it comes from.
+            let hidesPage = browser.hasPrefix("User-Agent")
+            #expect(try get("/GET/k?\(query)", GatewayRules(allowsJSONP: true), fields: browser).status == (isJSON && hidesPage ? 400 : nil))
         }
         #expect(try get("/GET/k?\(query)", GatewayRules(allowsJSONP: false), fields: "User-Agent: curl/8\r\n").status == nil)
         #expect(try get("/GET/k?\(query)", GatewayRules(isWebdis: true, allowsJSONP: false)).status == nil)

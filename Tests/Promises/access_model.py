@@ -91,7 +91,6 @@ class Policy:
         return {
             "http.trusted_proxies": [PROXY],
             "http.forwarded_allow": self.forwarded,
-            "http.token_rights": "narrow",
             "http.password": "gate-secret",
             "http.token": "full-secret",
             "http.read_only_token": "reader-secret",
@@ -105,7 +104,7 @@ class Policy:
     def allows(self, login, origin, command):
         own = login.rights
         return (
-            (not origin.is_forwarded or within(origin.address, self.forwarded))
+            ((not origin.is_forwarded and origin.address != PROXY) or within(origin.address, self.forwarded))
             and rules_allow(self.rules, self.default, command, origin, login.secret)
             and (not login.is_read_only or COMMANDS[command][1] == "READ")
             and (not own or (own.holds(origin, None) and rules_allow([own], not own.allowed, command, origin, None)))

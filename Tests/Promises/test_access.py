@@ -1,10 +1,11 @@
-"""The allowlist and the password hold for every way in, and Mastergate says where settings admit more than they appear to."""
+"""The allowlist and the password hold for every way in, and settings that admit more than they appear to are refused."""
 
 import base64
 import contextlib
 import http.client
 import json
 import os
+import pathlib
 import random
 import re
 import subprocess
@@ -19,7 +20,6 @@ from ways import UPGRADE
 
 BEHIND_A_PROXY = {"http.trusted_proxies": [PROXY], "http.token": "full-secret"}
 BEARER = {"Authorization": "Bearer full-secret"}
-EVERYBODY = ["0.0.0.0/0", "::/0"]
 ONE_NETWORK = {"http.acl": ["ip=10.0.0.0/8 +*"], "http.acl_default": "deny"}
 
 
@@ -44,7 +44,7 @@ def check_config(cell, settings, *flags):
 
 
 def drawn_route(dice):
-    """Returns the address that connects, its header fields, and every origin that the client may have."""
+    """Returns the address that connects, its header fields, and every origin that the client may have; none if a stranger names it."""
     peer = dice.choice([PROXY, PROXY, PROXY, NEIGHBOUR])
     fields, named = {}, []
     for name, form in [("X-Forwarded-For", "{}"), ("Forwarded", 'for="{}"')]:
@@ -53,7 +53,9 @@ def drawn_route(dice):
             chain = dice.sample(CLIENTS, dice.randint(1, 2))
             fields[name] = ", ".join(form.format(f"[{each}]" if ":" in each and name == "Forwarded" else each) for each in chain)
             named.append(Origin(chain[-1], is_forwarded=True))
-    return peer, fields, named if named and peer == PROXY else [Origin(peer, is_forwarded=False)]
+    if named:
+        return peer, fields, named if peer == PROXY else []
+    return peer, fields, [Origin(peer, is_forwarded=False)]
 
 
 def is_served(gate, dice, login, peer, fields, command):
@@ -66,10 +68,14 @@ def is_served(gate, dice, login, peer, fields, command):
 def test_every_layer_must_allow_and_the_table_agrees(cell):
     first = int(os.environ.get("SEED", "1"))
     verdicts = set()
-    for seed in range(first, first + int(os.environ.get("POLICIES", "12"))):
+    for seed in range(first, first + int(os.environ.get("POLICIES", "18"))):
         dice = random.Random(seed)
         policy = Policy(dice)
         settings = policy.settings() | {"http.tokens": tokens_file(cell, policy.tokens())}
+        refusal = check_config(cell, settings)
+        if refusal.returncode:
+            expect(all("http.acl: " in line for line in refusal.stderr.splitlines()), refusal)
+            continue
         gate = cell.own_gate(settings)
         printed = check_config(cell, gate.settings, "--access").stdout
         expect("secret" not in printed, f"the table shows a secret:\n{printed}")
@@ -80,7 +86,7 @@ def test_every_layer_must_allow_and_the_table_agrees(cell):
             served = is_served(gate, dice, login, peer, fields, command)
             extents = {table.extent(login, origin, command) for origin in origins}
             about = f"seed {seed}: {command} by {login.name} from {peer} with {fields}, under {settings} and {policy.tokens()}"
-            expect_equal(served, all(policy.allows(login, origin, command) for origin in origins), about)
+            expect_equal(served, bool(origins) and all(policy.allows(login, origin, command) for origin in origins), about)
             expect("no" not in extents if served else extents != {"yes"}, f"{about}: served is {served}, but the table says\n{printed}")
             verdicts.add(served)
     expect_equal(verdicts, {True, False}, "the verdicts")
@@ -116,46 +122,92 @@ def test_rule_holds_for_every_spelling_of_the_password(cell):
         expect(statuses[0] == 200 and statuses[1] in (400, 403), f"{authorization} gets {statuses}")
 
 
-# The settings, and the lines of which each ends the warning. The warning quotes the first one's setting.
+# The settings, and the lines of which each ends the refusal. The refusal quotes the first one's setting.
 GAPS = {
-    "allowlist": (
-        BEHIND_A_PROXY | {"http.allow": [PROXY, "10.0.0.0/8"]},
-        [{"http.forwarded_allow": ["10.0.0.0/8"]}, {"http.forwarded_allow": EVERYBODY}],
-    ),
-    "untrusted web server": (
-        {"http.token": "full-secret", "http.base_path": "/redis", "client.allow": [PROXY]},
-        [{"http.trusted_proxies": [PROXY], "http.forwarded_allow": ["10.0.0.0/8"]}, {"http.forwarded_allow": EVERYBODY}],
-    ),
-    "no password": ({"http.base_path": "/redis"}, [{"http.password": "gate-secret"}, {"http.forwarded_allow": EVERYBODY}]),
-    "token": (ONE_NETWORK | {"http.token": "full-secret"}, [{"http.token_rights": "narrow"}, {"http.token_rights": "replace"}]),
-    "file of tokens": ({"http.acl": ["-config"], "http.tokens": {"file-secret": "-del"}}, [{"http.token_rights": "narrow"}]),
+    "no password": ({"http.base_path": "/redis"}, [{"http.password": "gate-secret"}, {"client.accepted_gaps": ["http.password"]}]),
     "path": ({"client.password": "/run/secrets/clients"}, [{"client.password": "value:/run/secrets/clients"}]),
+    "no TLS": ({"redis.tls_server_name": "redis.example"}, [{"redis.tls": True}, {"redis.tls": False}]),
 }
 
 
 @alone(gap=list(GAPS))
-def test_gap_is_named_until_a_line_closes_it(cell, gap):
+def test_gap_is_refused_until_a_line_closes_it(cell, gap):
     settings, cures = GAPS[gap]
-    settings = {name: tokens_file(cell, value) if name == "http.tokens" else value for name, value in settings.items()}
-    quote = f"`{next(iter(cures[0]))}: "
-    gate = cell.own_gate(settings)
-    doctor = subprocess.run([cell.scene.program, "doctor", "--config", gate.file], capture_output=True, text=True, timeout=PATIENCE)
     check = check_config(cell, settings)
-    expect(check.returncode == 0 and quote in check.stderr and quote in doctor.stderr, (check, doctor))
-    expect(eventually(lambda: quote in gate.log()), "the start does not warn")
+    expect(check.returncode == 78 and f"`{next(iter(cures[0]))}: " in check.stderr, check)
     for cure in cures:
         cured = check_config(cell, settings | cure)
         expect(cured.returncode == 0 and "warning" not in cured.stderr, cured)
 
 
 @alone()
-def test_token_lifts_a_rule_as_released_until_it_is_narrowed(cell):
+def test_token_lifts_a_rule_only_on_purpose(cell):
     gate = cell.own_gate(BEHIND_A_PROXY | ONE_NETWORK)
     outsider = BEARER | {"X-Forwarded-For": "203.0.113.9"}
-    expect_equal(status_of(gate, "/PING", outsider), 200, "the status without the new line")
-    gate.reload({"http.token_rights": "narrow"})
-    wait_until(lambda: status_of(gate, "/PING", outsider) != 200, "the outsider is refused")
+    expect(status_of(gate, "/PING", outsider) != 200, "the outsider is served")
     expect_equal(status_of(gate, "/PING", BEARER | {"X-Forwarded-For": "10.1.0.5"}), 200, "the status of an insider")
+    gate.reload({"http.token_rights": "replace"})
+    wait_until(lambda: status_of(gate, "/PING", outsider) == 200, "the outsider is served")
+
+
+@alone()
+def test_token_is_revoked_although_the_reload_is_refused(cell):
+    file = tokens_file(cell, {"old-secret": "+ping", "new-secret": "+ping"})
+    gate = cell.own_gate({"http.tokens": file})
+    gate.rewrite({"threads": 7})
+    pathlib.Path(file).write_text(json.dumps({"new-secret": "+ping"}))
+    gate.command("RELOAD")
+    statuses = [status_of(gate, "/PING", {"Authorization": f"Bearer {token}"}) for token in ("old-secret", "new-secret")]
+    expect_equal(statuses, [401, 200], "the statuses")
+
+
+def admin_status(gate, path, headers):
+    with contextlib.closing(http.client.HTTPConnection(HOST, gate.admin_port, timeout=PATIENCE)) as connection:
+        connection.request("PUT", path, None, headers)
+        return connection.getresponse().status
+
+
+@alone()
+def test_admin_port_is_no_side_door(cell):
+    gate = cell.own_gate({"http.proxy_protocol": True, "client.accepted_gaps": ["http.password"]})
+    command, token = "/log_level?level=info", {"Authorization": "Bearer admin-secret"}
+    statuses = [admin_status(gate, *request) for request in [(command, {}), (command, {"X-Real-IP": "10.1.0.5"}), ("/try?path=/PING", {})]]
+    expect_equal(statuses, [200, 403, 403], "the statuses without a token")
+    gate.rewrite({"admin.token": "admin-secret"})
+    gate.command("RELOAD")
+    expect_equal([admin_status(gate, command, fields) for fields in ({}, token)], [403, 200], "the statuses beside a token")
+
+
+@alone(login=["client.password", "redis.watch_password"])
+def test_key_names_are_hidden_if_clients_need_a_login(cell, login):
+    with Clinic(cell) as clinic:
+        needs_password = login != "client.password"
+        server = Server(clinic.workspace, configuration=["requirepass own-secret"] * needs_password)
+        server.start()
+        wait_until(lambda: "Ready to accept" in server.process.log.read_text(), "the server has started")
+        gate = cell.own_gate({"upstream": f"{HOST}:{server.port}", "admin.hide_keys": None, login: "own-secret"})
+        with contextlib.closing(gate.client()) as client:
+            for command in [("AUTH", "own-secret"), ("SET", "mail:alice", "x" * 300_000), ("GET", "mail:alice")]:
+                client.must(*command)
+        page = eventually(lambda: re.search(r"\(hidden\)|mail:alice", gate.admin("GET", "/status?format=text")))
+        expect_equal(page[0], "(hidden)", "the name of the key")
+
+
+@alone()
+def test_key_of_another_type_than_its_certificate_is_refused(cell):
+    folder = cell.scene.workspace.subfolder(f"keys-{os.urandom(4).hex()}")
+    for kind in ("ed25519", "rsa:2048"):
+        request = f"openssl req -x509 -newkey {kind} -nodes -days 9 -subj /CN=test".split()
+        subprocess.run([*request, "-keyout", folder / f"{kind[:3]}.key", "-out", folder / f"{kind[:3]}.crt"], capture_output=True, check=True)
+    check = check_config(cell, {"tls_cert": str(folder / "rsa.crt"), "tls_key": str(folder / "ed2.key")})
+    expect(check.returncode == 78 and "another type" in check.stderr, check)
+
+
+@alone()
+def test_doctor_quotes_the_name_of_a_user(cell):
+    flags = ["--acl", "--upstream", f"{HOST}:1", "--redis-user", "o'neill", "--redis-password", "own-secret"]
+    lines = subprocess.run([cell.scene.program, "doctor", *flags], capture_output=True, text=True, timeout=PATIENCE, check=True).stdout
+    expect('ACL SETUSER "o\'neill" on' in lines, lines)
 
 
 @alone()

@@ -75,9 +75,13 @@ struct TLSContext: Sendable {
         guard SSL_CTX_use_certificate_chain_file(pointer, identity.certificateFile) == 1 else {
             throw TLSConnection.error("TLS certificate file \(identity.certificateFile)")
         }
-        // This also fails if the key belongs to another certificate.
         guard SSL_CTX_use_PrivateKey_file(pointer, identity.keyFile, SSL_FILETYPE_PEM) == 1 else {
             throw TLSConnection.error("TLS key file \(identity.keyFile)")
+        }
+        // OpenSSL keeps a key of another type beside the certificate, without comparing them.
+        guard SSL_CTX_check_private_key(pointer) == 1 else {
+            ERR_clear_error()
+            throw IOError("TLS key file \(identity.keyFile)", detail: "the key is of another type than the certificate; renew both together")
         }
     }
 

@@ -19,6 +19,8 @@ public struct ClientAddress: Sendable {
     let source: SourceAddress
     /// Further addresses that the client may have, as when two header fields disagree. It has only the rights that all of them have.
     let others: [SourceAddress]
+    /// Whether a proxy has passed the request on, and has not named the client in a way that the gateway believes.
+    private var isHidden = false
 
     /// The address of a client that has connected by itself; `peer` is nil over a Unix socket.
     public init(peer: IPAddress?) {
@@ -38,8 +40,9 @@ public struct ClientAddress: Sendable {
     /// - Parameter peer: the address that connected.
     init(_ head: RequestHead, in bytes: Span<UInt8>, peer: IPAddress?, _ rules: GatewayRules) {
         let trusted = rules.trustedProxies
-        guard rules.trusts(peer) else {
+        guard head.isForwarded, rules.trusts(peer) else {
             self.init(peer: peer)
+            isHidden = head.isForwarded
             return
         }
         var modern: [IPAddress?] = []
@@ -52,6 +55,13 @@ public struct ClientAddress: Sendable {
         }
         let named: [IPAddress?] = [modern, usual].filter { !$0.isEmpty }.map { Self.nearest(in: $0, trusted) }
         if named.isEmpty { self.init(peer: peer) } else { self.init(named: named, isOverUnixSocket: peer == nil) }
+        isHidden = named.isEmpty
+    }
+
+    func replaced(by peer: IPAddress?) -> ClientAddress {
+        var address = ClientAddress(peer: peer)
+        address.isHidden = isHidden
+        return address
     }
 
     /// The addresses that a proxy has named, for the log; nil if the client has connected by itself.
@@ -66,9 +76,16 @@ public struct ClientAddress: Sendable {
 
     func allSatisfy(_ holds: (SourceAddress) -> Bool) -> Bool { holds(source) && others.allSatisfy(holds) }
 
-    /// Returns whether `http.forwarded_allow` admits the client. It admits nobody whose address is hidden.
-    public func isAdmitted(by rules: GatewayRules) -> Bool {
-        !rules.limitsForwarded || allSatisfy { !$0.isForwarded || $0.ip.map(rules.forwardedAllowlist.contains) == true }
+    /// Returns why the client's address is refused; nil if it is not. `http.forwarded_allow` admits nobody whose address is obfuscated.
+    public func refusal(by rules: GatewayRules) -> GatewayAnswer? {
+        if isHidden { return rules.refusesHiddenClients ? .clientIsHidden : nil }
+        guard rules.limitsForwarded else { return nil }
+        guard allSatisfy({ !$0.isForwarded }) else {
+            return allSatisfy { !$0.isForwarded || $0.ip.map(rules.forwardedAllowlist.contains) == true } ? nil : .addressNotAllowed
+        }
+        // A proxy that names nobody stands for all its clients.
+        let isUnlistedProxy: Bool = rules.judgesProxies && rules.trusts(source.ip) && source.ip.map(rules.forwardedAllowlist.contains) != true
+        return isUnlistedProxy ? .clientIsUnnamed : nil
     }
 
     /// Returns the nearest address that is not trusted. The last entry of `chain` was written by the peer, each earlier one by the

@@ -25,7 +25,7 @@ public struct CommandGate {
     public func refusal(
         _ request: Span<UInt8>, name: Range<Int>, firstArgument: Range<Int>?, database: Int, offersStreams: Bool = false
     ) -> GatewayAnswer? {
-        guard client.address.isAdmitted(by: rules) else { return .addressNotAllowed }
+        if let answer = client.address.refusal(by: rules) { return answer }
         if let answer = Self.refusalOfAnybody(request, name: name, firstArgument: firstArgument, rules, offersStreams: offersStreams) {
             return answer
         }

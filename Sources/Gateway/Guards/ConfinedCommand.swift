@@ -57,17 +57,16 @@ enum ConfinedCommand {
         RequestArguments.all(of: request).dropFirst(3).allSatisfy { ASCII.equalsIgnoringCase($0, "REPLACE") }
     }
 
-    /// Redis publishes changes to keys of all databases on channels with this prefix.
+    /// Redis publishes changes to the keys and fields of all databases on channels with these prefixes.
     /// Source: https://redis.io/docs/latest/develop/pubsub/keyspace-notifications/
-    private static let keyChannels = Array("__key".utf8)
+    private static let keyChannels: [[UInt8]] = [Array("__key".utf8), Array("__subkey".utf8)]
 
     static func tellsOfKeys(_ subscription: SubscriptionCommand, _ names: ArraySlice<[UInt8]>) -> Bool {
         guard subscription.isSubscribe else { return false }
         return names.contains { name in
-            guard subscription.isPattern else { return name.starts(with: keyChannels) }
             // Up to its first special character, a pattern matches only itself.
-            let literal = name.prefix { !Array("*?[\\".utf8).contains($0) }
-            return literal.count == name.count ? name.starts(with: keyChannels) : zip(literal, keyChannels).allSatisfy { $0 == $1 }
+            let literal = name.prefix { !subscription.isPattern || !"*?[\\".utf8.contains($0) }
+            return keyChannels.contains { literal.starts(with: $0) || literal.count < name.count && $0.starts(with: literal) }
         }
     }
 }

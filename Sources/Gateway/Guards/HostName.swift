@@ -2,7 +2,7 @@ import Bytes
 import HTTP1
 
 /// The host that a request names.
-enum HostName {
+public enum HostName {
     /// Returns the range of the server's name in a request. In a target in absolute form, the name there takes precedence over
     /// `Host` (RFC 9112, section 3.2.2). Nil if there is none; empty if user information precedes it, so that no name matches.
     static func place(_ head: RequestHead, in bytes: Span<UInt8>) -> Range<Int>? {
@@ -42,6 +42,18 @@ enum HostName {
         if end > length, dot > 0, ASCII.equalsIgnoringCase(bare.extracting((end - length)..<end), suffix) { return true }
         return isAddress(bare)
     }
+
+    /// Does the same for clients on other machines, which also know the names of a Kubernetes cluster and of private networks.
+    public static func isPrivate(_ host: Span<UInt8>, allowsOneLabel: Bool) -> Bool {
+        if isLocal(host, allowsOneLabel: allowsOneLabel) { return true }
+        var name = host.extracting(0..<countWithoutPort(host))
+        if name.count > 0, name[name.count - 1] == UInt8(ascii: ".") { name = name.extracting(droppingLast: 1) }
+        for suffix in privateSuffixes where ASCII.equalsIgnoringCase(name.extracting(last: suffix.utf8CodeUnitCount), suffix) { return true }
+        return false
+    }
+
+    /// ICANN reserves `.internal`.
+    private static let privateSuffixes: [StaticString] = [".svc", ".cluster.local", ".internal"]
 
     private static func isAddress(_ text: Span<UInt8>) -> Bool {
         // Most addresses have this form, which is parsed without allocating.

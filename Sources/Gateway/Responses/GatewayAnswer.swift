@@ -172,6 +172,33 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     public static let forbidden = GatewayAnswer(status: 403, message: "this is not allowed here; see http.acl")
     /// 403: a trusted proxy has named a client that may not connect.
     public static let addressNotAllowed = GatewayAnswer(status: 403, message: "the client's address is not allowed here; see http.forwarded_allow")
+    /// 403: an allowlist or a rule cannot judge the client.
+    static let clientIsHidden = GatewayAnswer(
+        status: 403,
+        message: """
+            a proxy has passed this request on, and the client's address is not known; add the proxy to http.trusted_proxies and let it write \
+            the header of http.forwarded_header, or add http.trusted_proxies to client.accepted_gaps
+            """,
+        fields: "", isOurs: true)
+    static let clientIsUnnamed = GatewayAnswer(
+        status: 403,
+        message: """
+            a trusted proxy has named no client, and is not in http.forwarded_allow itself; let it write the header of http.forwarded_header, \
+            or add http.trusted_proxies to client.accepted_gaps
+            """,
+        fields: "", isOurs: true)
+    /// 403: see ``StrangerCheck``.
+    static let forwardedWithoutLogin = GatewayAnswer(
+        status: 403,
+        message: """
+            a proxy has passed this request on, and no login or allowlist keeps its clients out; set http.password, or add http.password to \
+            client.accepted_gaps if the proxy asks for a login itself
+            """,
+        fields: "", isOurs: true)
+    /// 405: see ``RequestHead/hidesPage``.
+    static let writeOfUnknownPage = GatewayAnswer(
+        status: 405, message: "this browser does not say which page has sent the request, so GET may only read; use POST or PUT",
+        fields: "Allow: POST, PUT\r\n", isOurs: true)
     /// 400, as from Upstash: JavaScript writes `undefined` so.
     static let nullArgument = GatewayAnswer(status: 400, message: "ERR null args are not supported; send the text null in quotes if it is meant")
     /// 400: see ``QueryOptions``.

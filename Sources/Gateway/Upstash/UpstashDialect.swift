@@ -58,7 +58,7 @@ struct UpstashDialect {
             return hasToken ? .path : nil
         }
         // Without a token, the body may also be a command that is written like a path.
-        return hasToken || firstByte(body) == UInt8(ascii: "[") || !PostedCommand.isSpelled(by: body) ? form : nil
+        return hasToken || form != .command || firstByte(body) == UInt8(ascii: "[") || !PostedCommand.isSpelled(by: body) ? form : nil
     }
 
     /// Errors of these requests are in this dialect too.

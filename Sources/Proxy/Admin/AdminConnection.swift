@@ -196,12 +196,14 @@ final class AdminConnection: StreamSocketDelegate {
         }
         guard !request.isFromForeignPage else { return answer(AdminPage(status: 403, text: "commands from pages of another origin are refused\n")) }
         guard request.mayCommand else {
-            let text = "commands need PUT from an address in admin.commands_allow, or PUT or POST with Authorization: Bearer and admin.token\n"
+            let text =
+                "commands need admin.token (Authorization: Bearer, or --token), or PUT without a proxy from an address in admin.commands_allow; "
+                + "beside a token, that list is empty unless it is set\n"
             return answer(AdminPage(status: 403, text: text))
         }
         // Every command has its own time limit.
         deadline = nil
-        endpoint.command(request.path, query: request.query, from: socket?.peer, answer)
+        endpoint.command(request.path, query: request.query, from: head.isForwarded ? nil : socket?.peer, answer)
     }
 
     /// Answers a client from an address that is not in `admin.allow`.
@@ -213,10 +215,10 @@ final class AdminConnection: StreamSocketDelegate {
     }
 
     /// Returns whether a request may change anything: it has the token, or it is a PUT from an allowed address to a numeric address or
-    /// localhost. No page of another origin can send the latter, not even by DNS rebinding.
+    /// localhost, without a proxy. No page of another origin can send the latter, not even by DNS rebinding.
     private func mayCommand(_ head: RequestHead, in bytes: Span<UInt8>) -> Bool {
         if token != nil, head.authorization != nil { return hasToken(head, in: bytes) }
-        guard mayCommand, head.method == .put, let host = head.host else { return false }
+        guard mayCommand, !head.isForwarded, head.method == .put, let host = head.host else { return false }
         let text = bytes.extracting(host).withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
         guard let endpoint = Endpoint(text, defaultPort: 80) else { return false }
         return endpoint.address != nil || endpoint.host == "localhost"

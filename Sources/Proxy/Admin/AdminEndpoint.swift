@@ -49,7 +49,7 @@ final class AdminEndpoint {
         guard let ip = accepted.peer.ip, hasRoom() else { return accepted.refuse(with: []) }
         let isKnown = settings.allowlist.contains(ip)
         let connection = AdminConnection(
-            self, control.loop, accepted, isKnown: isKnown, mayCommand: isKnown && settings.commandsAllowlist.contains(ip), token: settings.token)
+            self, control.loop, accepted, isKnown: isKnown, mayCommand: isKnown && settings.takesCommands(from: ip), token: settings.token)
         connections[ObjectIdentifier(connection)] = connection
     }
 
@@ -126,7 +126,7 @@ final class AdminEndpoint {
                 }
             }
         case "/try":
-            let port = control.settings.http.effectiveAddresses.lazy.compactMap { $0.endpoint.unixPath == nil ? Int($0.endpoint.port) : nil }.first
+            let port = plainGatewayPorts.first?.addresses.first.map { Int($0.endpoint.port) }
             done(document { TryPage.html(nonce: $0, port: port) })
         case "/failover", "/pause", "/resume", "/reload", "/drain", "/upgrade", "/log_level", "/faults", "/allow_restore":
             done(AdminPage(status: 405, text: "this is a command: use PUT\n"))
@@ -163,14 +163,21 @@ final class AdminEndpoint {
         return page
     }
 
+    /// The ports whose guards a tried command passes too. It has no certificate and no PROXY header, and no file mode stops it.
+    private var plainGatewayPorts: [Entrance] {
+        let settings = control.settings
+        guard !settings.http.expectsProxyHeader else { return [] }
+        return settings.httpEntrances.filter { $0.tls == nil && !$0.isUnixSocket && $0.service.name == settings.services.first?.name }
+    }
+
     /// Runs `path=…` through the gateway as `login=…`, and passes on the response without its head.
     private func tryCommand(_ query: String, _ peer: SocketAddress?, _ done: @escaping (AdminPage) -> Void) {
         let (path, login) = (Self.value("path", in: query) ?? "", Self.value("login", in: query) ?? "")
         guard path.hasPrefix("/"), (path + login).utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
             return done(AdminPage(status: 400, text: "path= must be the path of a command, such as /SET/k/v\n"))
         }
-        guard let ip = peer?.ip, control.settings.http.allowlist.contains(ip) else {
-            return done(AdminPage(status: 403, text: "this address may not use the gateway: see http.allow\n"))
+        guard let ip = peer?.ip, control.settings.http.allowlist.contains(ip), plainGatewayPorts.contains(where: { $0.reach.contains(ip) }) else {
+            return done(AdminPage(status: 403, text: "this client can use no plain port of the gateway by itself: see http.address and http.allow\n"))
         }
         guard trialCount < Self.trialsMax else { return done(AdminPage(status: 503, text: "too many commands are being tried\n")) }
         trialCount += 1
@@ -196,7 +203,7 @@ final class AdminEndpoint {
     ///
     /// - Parameters:
     ///   - query: may contain `master=NAME` or `pool=NAME`, which a failover needs if there are several pools.
-    ///   - peer: the client's address.
+    ///   - peer: the client's address; nil behind a proxy.
     func command(_ path: String, query: String, from peer: SocketAddress? = nil, _ done: @escaping (AdminPage) -> Void) {
         if let obstacle = control.tenure.obstacle, ["/failover", "/pause", "/resume", "/reload", "/faults"].contains(path) {
             return done(AdminPage(conflict: obstacle))

@@ -29,7 +29,8 @@ extension StatusFacts {
         report = OperatorReport(
             loops.reduce(into: TrafficFindings()) { $0.add($1.traffic) }, nodes: nodes, logs: control.pools.current.map(\.survey.slowLog),
             pools: counted, since: control.startedAtMilliseconds,
-            awaitsReplicas: control.pools.current.contains { $0.settings.redis.writes.areConfirmed }, hidesKeys: control.settings.admin.hidesKeys)
+            awaitsReplicas: control.pools.current.contains { $0.settings.redis.writes.areConfirmed },
+            hidesKeys: control.settings.admin.hidesKeys ?? (control.settings.asksForLogin || loops.contains(where: \.redisAsksForLogin)))
         clients = Array(loops.flatMap(\.clients).sorted { $0.heldBytes > $1.heldBytes }.prefix(LoopFacts.clientsMax))
         machine = MachineName.current()
         let settings = control.settings

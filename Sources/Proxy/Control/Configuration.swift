@@ -1,3 +1,4 @@
+import AccessReview
 import EventLoop
 import Logging
 import Logs
@@ -54,7 +55,7 @@ final class Configuration {
     private static func stamps(of files: [String]) -> [String: FileStamp?] { Dictionary(files.map { ($0, FileStamp($0)) }) { first, _ in first } }
 
     func logNewWarnings(to log: Logger) {
-        let warnings: [String] = current.allWarnings
+        let warnings: [String] = current.warnings
         for warning in warnings where !loggedWarnings.contains(warning) {
             log.warning("\(warning)")
         }
@@ -120,4 +121,13 @@ final class Configuration {
     }
 
     func noteRefusal() { isLastReadingGood = false }
+
+    /// Applies the file of tokens by itself. Returns whether it has changed.
+    func rereadTokens() -> Bool {
+        let tokens = written.rereadTokens(readFile: { try BoundedFile.read($0) }, review: AccessReview.remarks)
+        guard tokens != written.settings.http.gateway.tokens else { return false }
+        written = written.with(tokens)
+        current = current.with(tokens)
+        return true
+    }
 }

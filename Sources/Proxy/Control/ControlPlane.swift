@@ -358,8 +358,5 @@ struct ControlDoor: ControlEvents {
 
     func clientGotCrossSlot(at pool: Int) { mailbox.post { $0.health.poolsWithCrossSlot.insert(pool) } }
 
-    func saw(_ mistake: ProxyMistake, of proxy: String) {
-        mailbox.post { $0.health.proxyMistakes.saw(mistake, of: proxy, now: $0.loop.nowMilliseconds, $0.log) }
-    }
     func linksRefused(byMasterOf pool: Int, _ words: String?) { mailbox.post { $0.pools.all[pool].linksRefused(words) } }
 }

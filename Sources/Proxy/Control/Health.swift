@@ -33,7 +33,6 @@ final class Health {
     private var droppedCopies: [Int] = []
     private var droppingPools: Set<Int> = []
     private var poolsWithWorkers: Set<Int> = []
-    var proxyMistakes = ProxyMistakes()
     var poolsWithCrossSlot: Set<Int> = []
 
     init(_ control: ControlPlane) { self.control = control }
@@ -52,7 +51,6 @@ final class Health {
         process.isDraining = control.isDraining
         process.refusedDocuments = control.documents?.refusals ?? []
         process.reloadProblems = control.configuration.problemsOfReload
-        process.proxyMistakes = proxyMistakes.recent(now: control.loop.nowMilliseconds)
         process.poolsWithCrossSlot = control.pools.current.filter { poolsWithCrossSlot.contains($0.context.pool) }.map(\.name)
         return Diagnosis.findings(pools, process: process)
     }

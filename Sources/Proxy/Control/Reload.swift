@@ -4,7 +4,7 @@ import Logging
 import Settings
 import Watch
 
-/// One change of the configuration. It is applied as a whole or not at all.
+/// One change of the configuration. It is applied as a whole or not at all, apart from certificates and the file of tokens.
 ///
 ///     read ──▶ new sentinels answer ──▶ pools that lose their links are held, and answered ──▶ former processes have it ──▶ applied on every loop
 ///       └───────────┴──▶ refused
@@ -115,9 +115,6 @@ final class Reload {
             log.notice("configuration read again", metadata: ["changed": "\(candidate.changedKeys.joined(separator: ","))"])
         }
         configuration.logNewWarnings(to: log)
-        if former.settings.http != candidate.loaded.settings.http || former.settings.client != candidate.loaded.settings.client {
-            control.health.proxyMistakes = ProxyMistakes()
-        }
         if former.settings.pools.map(\.routes) != candidate.loaded.settings.pools.map(\.routes)
             || former.settings.listen != candidate.loaded.settings.listen
         {
@@ -150,10 +147,12 @@ final class Reload {
 
     private func refuse(_ reasons: [String]) {
         configuration.noteRefusal()
-        // Certificates are renewed independently of the configuration, so they are read again even if it is refused.
+        // Certificates are renewed and tokens revoked independently of the configuration, so they are read again even if it is refused.
+        let haveTokensChanged = configuration.rereadTokens()
         tls = control.tls
         problems = reasons + tls.reread(control.settings, log).filter { !reasons.contains($0) }
         publish()
+        if haveTokensChanged { log.notice("the file of tokens is read again") }
         for reason in reasons { log.error("the new configuration is refused; the current one stays in use", metadata: ["error": "\(reason)"]) }
         end(isRefused: true)
     }

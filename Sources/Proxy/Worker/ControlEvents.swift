@@ -24,6 +24,5 @@ protocol ControlEvents: Sendable {
     func checkMap(of pool: Int, _ done: @escaping @Sendable () -> Void)
     /// The master refuses the proxy's password on a link for clients, with this error text; nil once it accepts it again.
     func linksRefused(byMasterOf pool: Int, _ words: String?)
-    func saw(_ mistake: ProxyMistake, of proxy: String)
     func clientGotCrossSlot(at pool: Int)
 }

@@ -11,6 +11,8 @@ struct LoopFacts: Sendable {
     let traffic: TrafficFindings
     /// The clients that hold the most memory.
     let clients: [ClientFacts]
+    /// Whether clients must log in at Redis.
+    let redisAsksForLogin: Bool
 }
 
 extension Worker {
@@ -18,7 +20,9 @@ extension Worker {
     private static let clientsExaminedMax = 10_000
 
     var facts: LoopFacts {
-        LoopFacts(counters: snapshot(), traffic: context.traffic.findings, clients: largestClients)
+        LoopFacts(
+            counters: snapshot(), traffic: context.traffic.findings, clients: largestClients,
+            redisAsksForLogin: context.pools.contains { $0.access.hasAskedForPassword })
     }
 
     private var largestClients: [ClientFacts] {

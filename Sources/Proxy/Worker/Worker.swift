@@ -494,7 +494,6 @@ extension Worker: LoopEvents {
         control.checkMap(of: pool.index) { [post = context.post, index = pool.index] in post { $0.pools[index].serverGroup?.mapWasChecked() } }
     }
 
-    func saw(_ mistake: ProxyMistake, of proxy: String) { control.saw(mistake, of: proxy) }
     func clientGotCrossSlot(at pool: UpstreamPool) { control.clientGotCrossSlot(at: pool.index) }
     func linksRefused(_ pool: UpstreamPool, _ words: String?) { control.linksRefused(byMasterOf: pool.index, words) }
 }

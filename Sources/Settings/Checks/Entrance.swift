@@ -83,6 +83,12 @@ extension Settings {
 }
 
 extension Settings {
+    /// Whether any client must log in to Mastergate.
+    package var asksForLogin: Bool {
+        let hasPassword: Bool = listen.credentials != nil || http.anyCredentials != nil || services.contains { $0.credentials != nil }
+        return hasPassword || http.gateway.acl.asksForLogins || [listen.tls, http.tls].contains { $0?.requiresClientCertificate == true }
+    }
+
     /// All places at which an instance listens.
     package var listenEndpoints: [Endpoint] {
         let fronts: [ListenAddress] = listen.effectiveAddresses + listen.effectiveTLSAddresses + http.effectiveAddresses + http.effectiveTLSAddresses

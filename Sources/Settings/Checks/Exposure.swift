@@ -53,7 +53,7 @@ extension LoadedSettings {
 
 extension ListenAddress {
     /// Whether only this machine can reach it. Access to a Unix socket depends on its file mode.
-    fileprivate var isLocal: Bool { endpoint.unixPath != nil || endpoint.host == "localhost" || endpoint.address?.isLoopback == true }
+    var isLocal: Bool { endpoint.unixPath != nil || endpoint.host == "localhost" || endpoint.address?.isLoopback == true }
 }
 
 /// Where a front end may listen, compared with what was configured.

@@ -8,10 +8,21 @@ package struct SettingsError: Error, Hashable, Sendable, CustomStringConvertible
     package let message: String
     /// The known name most similar to an unknown one.
     package let suggestion: String?
+    private(set) var kind: Kind = .mistake
+
+    enum Kind {
+        /// The settings cannot be read.
+        case mistake
+        /// They may give somebody more than was meant.
+        case refusal
+        /// The same, unless `client.accepted_gaps` names the key.
+        case gap
+        /// At worst, somebody gets less than was meant.
+        case warning
+    }
+
     /// Whether the settings can be used all the same.
-    package private(set) var isWarning = false
-    /// Whether it is a warning that `client.accepted_gaps` can turn off.
-    private(set) var isGap = false
+    package var isWarning: Bool { kind == .warning }
 
     package init(_ source: SettingSource, key: String, _ message: String, suggestion: String? = nil) {
         self.source = source
@@ -23,14 +34,21 @@ package struct SettingsError: Error, Hashable, Sendable, CustomStringConvertible
     /// Returns a remark about input that is valid, but probably not meant.
     package static func warning(_ source: SettingSource, key: String, _ message: String, suggestion: String? = nil) -> Self {
         var warning = Self(source, key: key, message, suggestion: suggestion)
-        warning.isWarning = true
+        warning.kind = .warning
         return warning
     }
 
-    /// Returns a warning that the settings admit more than they appear to.
+    /// Returns the refusal of valid settings that may admit more than was meant.
+    package static func refusal(_ source: SettingSource, key: String, _ message: String) -> Self {
+        var refusal = Self(source, key: key, message)
+        refusal.kind = .refusal
+        return refusal
+    }
+
+    /// Returns a refusal that the operator can accept, if `key` is one of ``SettingKey/acceptableGaps``.
     package static func gap(_ source: SettingSource, key: String, _ message: String) -> Self {
-        var gap: Self = warning(source, key: key, message)
-        gap.isGap = true
+        var gap = Self(source, key: key, message)
+        gap.kind = SettingKey.acceptableGaps.contains(key) ? .gap : .refusal
         return gap
     }
 
@@ -45,7 +63,8 @@ package struct SettingsError: Error, Hashable, Sendable, CustomStringConvertible
 }
 
 extension [SettingsError] {
-    var hasErrors: Bool { contains { !$0.isWarning } }
+    /// Whether any setting could not be read.
+    var hasErrors: Bool { contains { $0.kind == .mistake } }
 }
 
 /// All errors in the settings, in the order of the sources (file, environment, flags), followed by those of the whole.

@@ -26,7 +26,7 @@ struct SettingsValidation {
         checkListeners()
         checkBasePath()
         checkForwardedAllowlist()
-        checkRulePasswords()
+        errors += GuardValidation(settings, resolved).remarks
     }
 
     private mutating func add(_ key: SettingKey, _ message: String) { add(key, message, in: resolved) }
@@ -261,26 +261,6 @@ struct SettingsValidation {
         guard http.gateway.forwardedAllowlist.isLimiting, http.gateway.trustedProxies.isEmpty else { return }
         guard http.addresses.isEmpty || http.addresses.contains(where: { $0.endpoint.unixPath == nil }) else { return }
         add(.httpForwardedAllow, "judges the clients that a trusted proxy names, but no proxy is trusted; set http.trusted_proxies too")
-    }
-
-    private mutating func checkRulePasswords() {
-        for (index, rule) in settings.http.gateway.acl.rules.enumerated() {
-            guard let pair = rule.login?.revealedBytes, let colon = pair.firstIndex(of: UInt8(ascii: ":")) else { continue }
-            let password = String(decoding: pair[(colon + 1)...], as: UTF8.self)
-            if password.isEmpty {
-                let message: String = "the password of rule \(index + 1) is empty, so the user name alone logs in. Write a password behind the colon"
-                errors.append(.gap(resolved.source(of: .httpACL), key: SettingKey.httpACL.path, message))
-            }
-            if SecretCheck.isKeyword(password) || InputText.variable(password) != nil {
-                let message: String =
-                    "the password of rule \(index + 1) looks like a keyword or a variable, but is the password as it stands, and anybody can guess it; "
-                    + "write the password itself"
-                errors.append(.warning(resolved.source(of: .httpACL), key: SettingKey.httpACL.path, message))
-            }
-            guard SecretCheck.isPath(password) || password.hasPrefix("file:") || password.hasPrefix("env:") else { continue }
-            let message = "the password of rule \(index + 1) looks like a path or a reference, but a rule reads no file; write the password itself"
-            errors.append(.warning(resolved.source(of: .httpACL), key: SettingKey.httpACL.path, message))
-        }
     }
 
     private mutating func checkListeners() {

@@ -151,7 +151,7 @@ struct DocumentMessage {
     func requiredSecret(_ name: String) throws(DocumentFault) -> String {
         guard let text = try text(name) else { throw fault(name, "is missing") }
         do throws(SettingFault) {
-            if let doubt = try SecretCheck.doubt(about: Secret(utf8: text)) { warnings.all.append(fault(name, doubt)) }
+            if let doubt = try SecretCheck.doubt(about: Secret(utf8: text)) { warnings.all.append(fault(name, doubt.message)) }
         } catch { throw fault(name, error.message) }
         return text
     }

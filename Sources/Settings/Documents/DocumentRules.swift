@@ -81,6 +81,10 @@ struct DocumentRules {
         if !document.faults.isEmpty { add(.services, host, "faults", .faults(document.faults), object) }
         guard document.credentials != nil || closesAllHosts else { return }
         guard let found = document.credentials.flatMap({ credentials($0, of: object) }), !closesAllHosts else { return lock(host, object) }
+        if let doubt = try? SecretCheck.doubt(about: Secret(utf8: found.password)), doubt.isGuessable {
+            note(object, "auth", "the password \(doubt.message), so anybody who guesses that would get in; write a random one")
+            return lock(host, object)
+        }
         if let user = found.user { add(.services, host, "client.user", .text(user), object) }
         add(.services, host, "client.password", .secret(.literal(Secret(utf8: found.password))), object)
     }
@@ -125,6 +129,16 @@ struct DocumentRules {
         addService(host, otherNames: otherNames + HostName.short(host), [route], object)
         let isDoubted = closesNewHosts || HostName.namespace(of: host).map(doubtedNamespaces.contains) ?? !doubtedNamespaces.isEmpty
         if closesAllHosts || isDescribed(host) || isDoubted && !formerOpenHosts.contains(host) { lock(host, object) } else { openHosts.insert(host) }
+    }
+
+    var poolNames: Set<String> { Set(pools.keys) }
+
+    /// Closes a host that only listeners without a name lead to, because they would lead past every RedisService. Returns whether it was open.
+    mutating func closeUnlessNamed(_ host: String, by listeners: [String]) -> Bool {
+        let isNamed = listeners.contains { $0 == host || names[$0]?.first == host }
+        guard !isNamed, openHosts.remove(host) != nil else { return false }
+        lock(host, nil)
+        return true
     }
 
     /// Returns a warning for each name of a listener that several services go by.

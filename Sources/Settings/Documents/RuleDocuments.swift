@@ -16,8 +16,7 @@ package final class RuleDocuments {
     private(set) var isClosed = false
     /// The services that are made from documents, by name.
     private(set) var serviceNames: Set<String> = []
-    /// Those of them that a RedisService describes.
-    private(set) var describedServices: Set<String> = []
+    private(set) var poolNames: Set<String> = []
     /// What Kubernetes has told last.
     package var followed = FollowedObjects()
     private var files = DocumentFiles()
@@ -45,9 +44,10 @@ package final class RuleDocuments {
     ///   - isFollowed: whether documents are followed in Kubernetes.
     ///   - resolve: see the setting of that name.
     ///   - names: those by which listeners mean services.
+    ///   - servesUnnamed: whether a listener without a name leads to a service of the documents.
     ///   - pools: the pools of the configuration that stand for hosts, by host name.
     func entries(
-        at path: String?, isFollowed: Bool, resolve: [String], pools: [String: String], names: [String], _ input: SettingsInput,
+        at path: String?, isFollowed: Bool, resolve: [String], pools: [String: String], names: [String], servesUnnamed: Bool, _ input: SettingsInput,
         _ errors: inout [SettingsError]
     ) -> [SettingEntry] {
         (problems, faults) = ([], [:])
@@ -59,22 +59,27 @@ package final class RuleDocuments {
         var rules = DocumentRules(hosts, pools: pools, unknownPassword: unknownPassword, formerOpenHosts: openHosts)
         (rules.closesAllHosts, rules.closesNewHosts) = (isWaiting, files.hidesDocuments)
         add(objects, to: &rules)
-        describedServices = rules.serviceNames
+        let describedServices = rules.serviceNames
         rules.addRemainingHosts()
         // In Kubernetes every name can be a host, and documents may still come.
         rules.addHosts(names.isEmpty && isFollowed && rules.serviceNames.isEmpty ? ["redis"] : names, unknownToo: isFollowed)
         warnings += rules.warnings(about: names)
+        if firstService.map(rules.serviceNames.contains) != true { firstService = rules.serviceNames.min() }
+        if servesUnnamed, let first = firstService, let described = describedServices.min(), rules.closeUnlessNamed(first, by: names) {
+            let message =
+                "an address without a name leads to \(first), which no RedisService describes, so it lets nobody in. "
+                + "Write \(described)=ADDRESS for the RedisService, or \(first)=ADDRESS for that host"
+            warnings.append(.warning(.standard, key: SettingKey.listenAddress.path, message))
+        }
         for (object, error) in rules.problems {
             problems.append(error)
             faults[object] = "\(error.message)"
         }
         verdicts = followed.objects.compactMap { DocumentVerdict($0, problem: faults[$0.identity]) }
-        (serviceNames, openHosts) = (rules.serviceNames, rules.openHosts)
+        (serviceNames, poolNames, openHosts) = (rules.serviceNames, rules.poolNames, rules.openHosts)
         isClosed = !serviceNames.isEmpty && rules.closedCount == serviceNames.count
         let present = Set(objects.map(\.identity))
         lastGood = lastGood.filter { present.contains($0.key) }
-        let first = rules.serviceNames.min()
-        if firstService.map(rules.serviceNames.contains) != true { firstService = first }
         let isFirst = { [firstService] (entry: SettingEntry) in entry.key.scope.map { $0.kind == .services && $0.name == firstService } == true }
         return rules.entries.filter(isFirst) + rules.entries.filter { !isFirst($0) }
     }

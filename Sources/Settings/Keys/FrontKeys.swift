@@ -60,12 +60,12 @@ extension SettingKey {
 
     package static let adminCommandsAllow = SettingKey(
         "admin.commands_allow", .ranges, default: "127.0.0.1,::1", isReloadable: true,
-        "The networks from which the admin port takes commands, such as failover and pause"
+        "The networks from which the admin port takes commands, such as failover and pause; empty for none, which is the default beside admin.token"
     )
 
     package static let adminToken = SettingKey(
         "admin.token", .secret, default: "", isReloadable: true,
-        "A secret that allows commands from other networks too, sent as Authorization: Bearer or as the password of AUTH")
+        "The secret that commands need outside admin.commands_allow, sent as Authorization: Bearer or as the password of AUTH")
 
     package static let adminHosts = SettingKey(
         "admin.hosts", .texts(.hostName), default: "", isReloadable: true,
@@ -73,7 +73,8 @@ extension SettingKey {
     )
 
     package static let adminHideKeys = SettingKey(
-        "admin.hide_keys", .boolean, default: "false", isReloadable: true, "Whether key names are hidden on the admin port and in the access log")
+        "admin.hide_keys", .boolean, default: "false", isReloadable: true,
+        "Whether key names are hidden on the admin port and in the access log; unless set, the admin port hides them if clients need a login")
 
     static let adminKeys: [SettingKey] = [adminAddress, adminAllow, adminCommandsAllow, adminToken, adminHosts, adminHideKeys]
 
@@ -89,7 +90,7 @@ extension SettingKey {
         "The networks from which Redis and HTTP clients may connect; 0.0.0.0/0,::/0 for everyone")
     package static let clientAcceptedGaps = SettingKey(
         "client.accepted_gaps", .texts(.name), default: "", isReloadable: true,
-        "The settings whose warnings about access are turned off, such as client.password for a network that needs no login")
+        "The guards that are missing on purpose: client.password, http.password or http.trusted_proxies")
 
     package static let clientLargeReply = SettingKey(
         "client.large_reply", .size(1024...SettingBounds.sizeMax), default: "64kb", isReloadable: false,

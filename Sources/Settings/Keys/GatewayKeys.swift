@@ -24,7 +24,7 @@ extension SettingKey {
     )
     package static let httpHosts = SettingKey(
         "http.hosts", .hostNames, default: "", isReloadable: true,
-        "The host names that requests may use for this server, against DNS rebinding; empty for all, or on loopback for local names only"
+        "The host names that requests may use for this server, against DNS rebinding; empty for all, but only local names on loopback, and for browsers without a login"
     )
     package static let httpReadOnlyGet = SettingKey(
         "http.read_only_get", .boolean, default: "false", isReloadable: true,
@@ -72,7 +72,7 @@ extension SettingKey {
     package static let httpReadOnlyToken = SettingKey(
         "http.read_only_token", .secret, default: "", isReloadable: true, "A Bearer token for clients that may only read")
     package static let httpTokenRights = SettingKey(
-        "http.token_rights", .choice(["replace", "narrow"]), default: "replace", isReloadable: true,
+        "http.token_rights", .choice(["replace", "narrow"]), default: "narrow", isReloadable: true,
         "With narrow, http.acl holds for every token, and a token's rights only narrow it; with replace, a token can lift what http.acl denies")
     package static let httpHeartbeat = SettingKey(
         "http.heartbeat", .duration(SettingBounds.optionalWait), default: "15s", isReloadable: true,
@@ -82,7 +82,7 @@ extension SettingKey {
         "The networks of HTTP proxies whose Forwarded and X-Forwarded-For headers are trusted")
     package static let httpForwardedAllow = SettingKey(
         "http.forwarded_allow", .ranges, default: "", isReloadable: true,
-        "The networks of the clients that a trusted proxy may name; client.allow judges only the proxy; 0.0.0.0/0,::/0 for everyone")
+        "The networks of the clients that a trusted proxy may name; empty for those of the allowlist; 0.0.0.0/0,::/0 for everyone")
     package static let httpForwardedHeader = SettingKey(
         "http.forwarded_header", .choice(["both", "forwarded", "x-forwarded-for"]), default: "both", isReloadable: true,
         "Whether the trusted proxies write Forwarded or X-Forwarded-For; with both, a client may do only what both addresses allow")
@@ -100,7 +100,7 @@ extension SettingKey {
         SettingKey(
             path, .ranges, default: "127.0.0.0/8,::1,10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,100.64.0.0/10,169.254.0.0/16,fc00::/7,fe80::/10",
             isReloadable: true,
-            "With proxy_protocol: the load balancers' networks; connections from elsewhere are closed")
+            "With proxy_protocol: the load balancers' networks; connections from elsewhere are closed; must be set beside an allowlist")
     }
 
     static func proxyProtocol(_ path: String) -> SettingKey {

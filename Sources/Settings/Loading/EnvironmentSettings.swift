@@ -4,8 +4,12 @@ import Bytes
 enum EnvironmentSettings {
     /// Variables of the program that are no settings.
     private static let others = ["MASTERGATE_CONFIG", "MASTERGATE_PREDECESSOR"]
+    /// The words by which a name sounds like a guard.
+    private static let guardWords: [(word: String, key: SettingKey)] = [
+        ("PASS", .clientPassword), ("AUTH", .clientPassword), ("TOKEN", .httpToken), ("ACL", .httpACL), ("ALLOW", .clientAllow),
+    ]
 
-    /// Returns the entries. An unknown variable with our prefix is an error if it resembles a setting's, and otherwise a warning.
+    /// Returns the entries. An unknown variable with our prefix is an error if it resembles a setting's or a guard's, and otherwise a warning.
     static func entries(_ environment: [String: String], _ errors: inout [SettingsError]) -> [SettingEntry] {
         let prefix = SettingKey.environmentPrefix
         let known = SettingKey.all.flatMap(\.environmentNames)
@@ -18,6 +22,9 @@ enum EnvironmentSettings {
                 errors.append(SettingsError(.environment(name), key: "", "unknown variable", suggestion: prefix + "UPSTREAM"))
             } else if suffix.utf8.count > 5, let nearest = NearestName.find(suffix, among: known.map { String($0.dropFirst(prefix.count)) }) {
                 errors.append(SettingsError(.environment(name), key: "", "unknown variable", suggestion: prefix + nearest))
+            } else if let meant = guardWords.first(where: { suffix.uppercased().contains($0.word) })?.key {
+                let message = "is not a setting, so it keeps nobody out. Rename it, as to \(meant.environmentNames[0]), or remove it"
+                errors.append(.refusal(.environment(name), key: "", message))
             } else {
                 errors.append(.warning(.environment(name), key: "", "is not a setting, and has no effect; mastergate --help-all lists the variables"))
             }

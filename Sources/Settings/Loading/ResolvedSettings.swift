@@ -20,7 +20,11 @@ package struct ResolvedSettings: Sendable {
     private var keysByScope: [SettingScope.Kind: [String: [SettingKey]]] = [:]
     private var namesByKind: [SettingScope.Kind: [String]] = [:]
     /// The services that are made from documents.
-    private(set) var documentedServices: Set<String> = []
+    package private(set) var documentedServices: Set<String> = []
+    private var documentedPools: Set<String> = []
+
+    /// Whether a file was made by `--print-config`, which lists every setting, also those that nobody has written.
+    private(set) var isPrinted = false
 
     /// Parses the whole input.
     ///
@@ -32,28 +36,30 @@ package struct ResolvedSettings: Sendable {
             common[key.path] = SettingEntry(key, text: key.defaultText, .standard).value(&errors).map { Entry(value: $0, source: .standard) }
         }
         let entries: [SettingEntry] = input.entries(&errors)
+        isPrinted = GuardEntries(entries).isPrinted
         for entry in entries {
             guard let value = entry.value(&errors) else { continue }
             if scoped[entry.key.path] == nil { note(entry.key) }
             self[entryOf: entry.key] = Entry(value: value, source: entry.source)
         }
         for entry in entries where entry.source == source(of: entry.key) {
-            errors += Misreadings(of: entry, isOfWebdis: entry.source.isFile(named: input.webdisFile)).warnings
+            errors += Misreadings(of: entry, isOfWebdis: entry.source.isFile(named: input.webdisFile)).remarks
         }
         inheritSharedTLS()
         documentedServices = input.documents.serviceNames
+        documentedPools = input.documents.poolNames
         for key in allKeys where key.type.isSecret {
             let references = key.type == .secret ? [self[key].secret] : self[key].secrets
             for reference in references {
                 do throws(SettingFault) {
                     let found = try reference.resolve(isList: key.type == .secrets, environment: input.environment, readFile: input.readFile)
                     self[entryOf: key]?.secrets += found.secrets
-                    errors += found.doubts.map { .warning(source(of: key), key: key.path, $0) }
-                    guard case .value(let text) = reference else { continue }
-                    let several: String? = key.type == .secrets && found.doubts.isEmpty ? SecretCheck.doubtAsSeveral(text) : nil
-                    if let doubt: String = SecretCheck.doubtAsPath(text, of: key.path, isFile: input.isFile) ?? several {
-                        errors.append(.warning(source(of: key), key: key.path, doubt))
+                    var doubts: [SecretCheck.Doubt] = found.doubts
+                    if case .value(let text) = reference, doubts.isEmpty {
+                        let several = key.type == .secrets ? SecretCheck.doubtAsSeveral(text) : nil
+                        doubts = [SecretCheck.doubtAsFile(text, isFile: input.isFile) ?? several].compactMap(\.self)
                     }
+                    errors += doubts.map { $0.remark(source(of: key), key) }
                 } catch {
                     errors.append(SettingsError(source(of: key), key: key.path, error.message))
                 }
@@ -122,15 +128,13 @@ package struct ResolvedSettings: Sendable {
         return own
     }
 
-    /// Returns the settings as if nobody had written these global ones.
-    func without(_ keys: [SettingKey]) -> ResolvedSettings {
-        var rest: ResolvedSettings = self
+    /// Returns whether `key` has another value than its default.
+    func isChanged(_ key: SettingKey) -> Bool {
         var none: [SettingsError] = []
-        for key in keys {
-            rest.common[key.path] = SettingEntry(key, text: key.defaultText, .standard).value(&none).map { Entry(value: $0, source: .standard) }
-        }
-        return rest
+        return isSet(key) && self[key] != SettingEntry(key, text: key.defaultText, .standard).value(&none)
     }
+
+    package func isDocumented(pool name: String) -> Bool { documentedPools.contains(name) }
 
     /// Returns where `key` is written, for error messages.
     func path(of key: SettingKey) -> String { self[entryOf: key]?.path ?? key.path }
@@ -155,10 +159,10 @@ package struct ResolvedSettings: Sendable {
     /// Returns whether writing out the default of `key` would change what the proxy does.
     func hasImplicitDefault(_ key: SettingKey) -> Bool {
         guard !isSet(key) else { return false }
-        if key.path == SettingKey.httpHTTP2.path { return self[.httpDialect].text == "webdis" }
-        return [SettingKey.failoverHold, .redisTCPUserTimeout, .failoverEmptyMaster, .redisReadMaxLag, .httpTokenRights].contains {
-            $0.path == key.path
-        }
+        func isAmong(_ keys: SettingKey...) -> Bool { keys.contains { $0.path == key.path } }
+        if isAmong(.httpHTTP2, .httpCORSOrigins, .httpJSONP) { return self[.httpDialect].text == "webdis" }
+        if isAmong(.adminCommandsAllow) { return secret(.adminToken) != nil }
+        return isAmong(.failoverHold, .redisTCPUserTimeout, .failoverEmptyMaster, .redisReadMaxLag, .adminHideKeys)
     }
 
     /// Returns the secret that `key` contains or refers to; nil if there is none.

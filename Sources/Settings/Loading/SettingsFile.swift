@@ -105,7 +105,7 @@ struct SettingsFile {
                     errors.append(SettingsError(source(node.place), key: key.path, message))
                 }
             }
-            entries.append(SettingEntry(key, sequence: items, place))
+            if items.count == nodes.count { entries.append(SettingEntry(key, sequence: items, place)) }
         case .null, .mapping:
             let hint = key.type.isSecret ? "; a secret that begins with #, & or { needs quotes" : ""
             errors.append(SettingsError(place, key: key.path, "expected \(key.type.expectation), found \(node.kind)\(hint)"))

@@ -47,7 +47,7 @@ package struct SettingsInput {
             do {
                 let bytes = try readFile(file)
                 let parsed = SettingsFile(name: file, bytes: bytes)
-                let isRefused = parsed.errors.contains { !$0.isWarning }
+                let isRefused = parsed.errors.hasErrors
                 if isRefused, WebdisFile.isMeantForWebdisAlone(bytes) {
                     errors.append(SettingsError(.wholeFile(name: file), key: "", "has the keys of Webdis; give this file by --webdis-config"))
                 } else {
@@ -60,7 +60,7 @@ package struct SettingsInput {
         }
         entries += EnvironmentSettings.entries(environment, &errors)
         entries += flagEntries(&errors)
-        errors += GuardEntries(entries).gaps
+        errors += GuardEntries(entries).remarks
         let stronger = AddressURLs.expanded(entries[webdisCount...].filter { !GuardEntries.isMissingSecret($0) }, &errors)
         let superseded = Self.webdisKeys(supersededBy: stronger).map(\.path)
         entries = entries[..<webdisCount].filter { !superseded.contains($0.key.path) } + stronger
@@ -96,8 +96,13 @@ package struct SettingsInput {
         }
         let listeners = [SettingKey.listenAddress, .listenTLSAddress, .httpAddress, .httpTLSAddress].flatMap(last)
         let names = listeners.compactMap { ListenAddress.parts($0).masterName }
-        let meant = documents.entries(at: path, isFollowed: isFollowed, resolve: last(.resolve), pools: pools, names: names, self, &errors)
         let sources = [SettingKey.sentinelAddresses.path, SettingKey.upstream.path, SettingKey.cluster.path]
+        let hasOwnService = entries.contains { $0.key.scope?.kind == .services || sources.contains($0.key.path) && !$0.isEmpty }
+        let hasDefaultListener = [SettingKey.listenAddress, .httpAddress].contains { last($0).isEmpty }
+        let hasUnnamed = hasDefaultListener || listeners.contains { !SettingType.isOff($0) && ListenAddress.parts($0).masterName == nil }
+        let meant = documents.entries(
+            at: path, isFollowed: isFollowed, resolve: last(.resolve), pools: pools, names: names, servesUnnamed: hasUnnamed && !hasOwnService, self,
+            &errors)
         if let path, meant.isEmpty, !errors.hasErrors, !entries.contains(where: { $0.key.scope != nil || sources.contains($0.key.path) }) {
             errors.append(
                 SettingsError(

@@ -9,7 +9,9 @@ package struct LoadedSettings: Sendable {
     /// What is wrong with documents that did not stop the others.
     package let documentProblems: [SettingsError]
     /// What is valid, but probably not meant.
-    package let warnings: [String]
+    package fileprivate(set) var warnings: [String] = []
+    /// What `client.accepted_gaps` must name if a webdis.json is written as our own file.
+    package fileprivate(set) var gapsOfWebdis: [String] = []
     /// Whether the documents in Kubernetes are unknown, so that their hosts let nobody in.
     package let awaitsDocuments: Bool
     /// Whether documents describe services, and none of them lets anybody in.
@@ -22,15 +24,20 @@ package struct LoadedSettings: Sendable {
     /// The effective configuration for people and for `--config`, with secrets masked; see ``ResolvedSettings/yaml``.
     package var yaml: String { resolved.yaml }
 
-    /// Returns the settings with the ports that they would have if nobody had written `keys`.
-    package func fronts(without keys: [SettingKey]) -> Settings {
-        let values: ResolvedSettings = resolved.without(keys)
-        var other: Settings = settings
-        other.listen = Settings.Listen(values)
-        other.http = Settings.HTTP(values)
-        other.admin = Settings.Admin(values)
-        other.http.gateway.tokens = values.text(.httpTokens) == nil ? [] : settings.http.gateway.tokens
-        return other
+    package func with(_ tokens: [AccessToken]) -> LoadedSettings {
+        var next = self
+        next.settings.http.gateway.tokens = tokens
+        return next
+    }
+
+    /// Returns the tokens that their file has now. If it has a mistake, it grants nothing new, and still revokes the tokens that it lacks.
+    package func rereadTokens(readFile: (String) throws -> [UInt8], review: (LoadedSettings) -> [SettingsError]) -> [AccessToken] {
+        let former = settings.http.gateway.tokens
+        guard let path = resolved.text(.httpTokens), let bytes = try? readFile(path) else { return former }
+        let file = TokenFile(name: path, bytes: bytes)
+        let remarks = file.errors + review(with(file.tokens)).filter { $0.key == SettingKey.httpTokens.path }
+        let tokens = remarks.allSatisfy(\.isWarning) ? file.tokens : former.filter(file.mayHold)
+        return tokens.isEmpty ? TokenFile.unknownTokens : tokens
     }
 
     /// Returns the settings after these cutovers: the old pools are gone, and whatever led to one leads to its target.
@@ -46,7 +53,11 @@ package struct LoadedSettings: Sendable {
 
 extension Settings {
     /// Loads and checks the input. The error contains all problems found, not only the first.
-    package static func load(_ input: SettingsInput) throws(SettingsErrors) -> LoadedSettings {
+    ///
+    /// - Parameter review: returns further remarks about settings that could be read.
+    package static func load(_ input: SettingsInput, review: (LoadedSettings) -> [SettingsError] = { _ in [] }) throws(SettingsErrors)
+        -> LoadedSettings
+    {
         var errors: [SettingsError] = []
         var files: [String] = []
         var noting = input
@@ -62,15 +73,24 @@ extension Settings {
         errors += SettingsValidation(settings, resolved, isComplete: !errors.hasErrors).errors
         errors += MoveValidation(settings: settings, resolved: resolved).errors
         let documents = input.documents
+        errors += IdleTLS(settings, resolved).refusals
+        // Webdis's rules judge whoever connects.
+        let hasNetworks =
+            resolved.source(of: .httpACL).isFile(named: input.webdisFile) && settings.http.gateway.acl.rules.contains { $0.range != nil }
+        let judgesPeers = hasNetworks && !settings.http.allowlist.isLimiting && !settings.http.gateway.forwardedAllowlist.isLimiting
+        if judgesPeers { settings.http.gateway.acceptsHiddenClients = true }
+        let namedFiles = resolved.allKeys.filter { $0.type == .path && $0.isReloadable }.compactMap { resolved.text($0) }
+        var loaded = LoadedSettings(
+            settings: settings, resolved: resolved, files: files + namedFiles, documentProblems: documents.problems,
+            awaitsDocuments: documents.isWaiting, isClosedByDocuments: documents.isClosed, verdicts: documents.verdicts,
+            isInDoubt: documents.isInDoubt)
+        if !errors.hasErrors { errors += documents.warnings + review(loaded) }
+        let verdict = SettingsVerdict(errors, acceptedGaps: settings.client.acceptedGaps, webdisFile: input.webdisFile)
         // What is wrong with documents may be the cause.
-        guard !errors.hasErrors else { throw SettingsErrors(errors: documents.problems + errors.filter { !$0.isWarning }, files: files) }
-        files += resolved.allKeys.filter { $0.type == .path && $0.isReloadable }.compactMap { resolved.text($0) }
-        let bypasses: [SettingsError] = UnnamedListeners(resolved, settings, documents).warnings
-        return LoadedSettings(
-            settings: settings, resolved: resolved, files: files, documentProblems: documents.problems,
-            warnings: settings.texts(ofWarnings: errors + documents.warnings + bypasses) + settings.serviceWarnings,
-            awaitsDocuments: documents.isWaiting,
-            isClosedByDocuments: documents.isClosed, verdicts: documents.verdicts, isInDoubt: documents.isInDoubt)
+        guard verdict.refusals.isEmpty else { throw SettingsErrors(errors: documents.problems + verdict.refusals, files: files) }
+        loaded.warnings = verdict.warnings + settings.serviceWarnings
+        loaded.gapsOfWebdis = verdict.gapsOfWebdis.sorted() + (judgesPeers ? [SettingKey.httpTrustedProxies.path] : [])
+        return loaded
     }
 
     /// Reads the token file. Each token becomes a login of the access rules.
@@ -145,10 +165,12 @@ extension Settings {
 
 extension Settings.Admin {
     fileprivate init(_ values: ResolvedSettings) {
+        let token = values.secret(.adminToken)
+        // Every user of the machine comes from loopback.
+        let commandRanges = token != nil && !values.isSet(.adminCommandsAllow) ? [] : values[.adminCommandsAllow].ranges
         self.init(
-            address: values[.adminAddress].listeners.first, allowlist: Allowlist(values[.adminAllow].ranges),
-            commandsAllowlist: Allowlist(values[.adminCommandsAllow].ranges), token: values.secret(.adminToken), hosts: values[.adminHosts].texts,
-            hidesKeys: values[.adminHideKeys].boolean)
+            address: values[.adminAddress].listeners.first, allowlist: Allowlist(values[.adminAllow].ranges), commandRanges: commandRanges,
+            token: token, hosts: values[.adminHosts].texts, hidesKeys: values.isSet(.adminHideKeys) ? values[.adminHideKeys].boolean : nil)
     }
 }
 
@@ -321,15 +343,18 @@ extension Settings.HTTP {
 
 extension Settings.Gateway {
     fileprivate init(_ values: ResolvedSettings) {
+        let isWebdis = values[.httpDialect].text == "webdis"
+        let acceptedGaps = values[.clientAcceptedGaps].texts
         self.init(
-            isWebdis: values[.httpDialect].text == "webdis",
+            isWebdis: isWebdis,
             database: values[.httpDatabase].number,
             defaultRoot: values.text(.httpDefaultRoot) ?? "",
             hasWebSockets: values[.httpWebSockets].boolean,
             webSocketMessageBytesMax: values[.httpWebSocketMaxMessage].number,
             batchCommandsMax: values[.httpMaxBatch].number,
             corsOrigins: values[.httpCORSOrigins].texts + values[.httpCORSOrigins].texts.compactMap(WebName.withoutDefaultPort),
-            allowsJSONP: values[.httpJSONP].boolean,
+            checksOrigins: !isWebdis || values.isSet(.httpCORSOrigins),
+            allowsJSONP: values.isSet(.httpJSONP) ? values[.httpJSONP].boolean : isWebdis,
             hosts: values[.httpHosts].texts,
             isReadOnlyGet: values[.httpReadOnlyGet].boolean,
             etagBytesMax: values[.httpETagMax].number,
@@ -345,11 +370,13 @@ extension Settings.Gateway {
             acl: CommandAccess(rules: values[.httpACL].rules, allowsByDefault: values[.httpACLDefault].text == "allow"),
             token: values.secret(.httpToken),
             readOnlyToken: values.secret(.httpReadOnlyToken),
-            tokenRights: values.isSet(.httpTokenRights) ? TokenRights(rawValue: values[.httpTokenRights].text) : nil,
+            tokensLiftRules: values[.httpTokenRights].text == "replace",
             heartbeatMilliseconds: values[.httpHeartbeat].number,
             subscriptionLinks: values[.httpSubscriptionLinks].number,
             trustedProxies: values[.httpTrustedProxies].ranges,
             forwardedAllowlist: Allowlist(values[.httpForwardedAllow].ranges),
-            forwardedHeader: values[.httpForwardedHeader].text)
+            forwardedHeader: values[.httpForwardedHeader].text,
+            acceptsHiddenClients: acceptedGaps.contains(SettingKey.httpTrustedProxies.path),
+            acceptsStrangers: acceptedGaps.contains(SettingKey.httpPassword.path) || acceptedGaps.contains(SettingKey.clientPassword.path))
     }
 }

@@ -10,13 +10,15 @@ import Bytes
 ///     }
 ///
 /// Of a connection string, only the user, the password and the database are used. The address of Redis comes from the proxy's own
-/// settings, so a file that names several servers gets a warning.
+/// settings, so a file that names several servers is refused.
 struct TokenFile {
     private(set) var tokens: [AccessToken] = []
     private(set) var errors: [SettingsError] = []
     private let name: String
     /// The servers that connection strings name.
     private var servers: Set<String> = []
+    /// All tokens, also those with a mistake; nil if the file is no mapping.
+    private var secrets: Set<[UInt8]>?
 
     /// Stands in a file without tokens, which must let nobody in: the last one may have been revoked.
     static let unknownTokens = (try? AccessToken((0..<32).map { _ in UInt8.random(in: 1 ... .max) }, rights: "")).map { [$0] } ?? []
@@ -42,16 +44,19 @@ struct TokenFile {
             add(root.place, "holds more than \(Self.countMax) tokens")
             return
         }
+        secrets = Set(members.map { Array($0.key.utf8) })
         for member in members { read(member) }
-        if servers.count > 1 { warnOfSeveralServers() }
+        if servers.count > 1 { refuseSeveralServers() }
     }
 
-    private mutating func warnOfSeveralServers() {
+    func mayHold(_ token: AccessToken) -> Bool { secrets?.contains(token.secret.revealedBytes) ?? true }
+
+    private mutating func refuseSeveralServers() {
         let named = servers.sorted().prefix(Self.namedServersMax).joined(separator: ", ") + (servers.count > Self.namedServersMax ? ", …" : "")
         let message =
             "the tokens name \(servers.count) servers (\(named)), but the host of a connection_string is ignored, so every token reaches the same data; "
-            + "run one Mastergate for each server, with only that server's tokens"
-        errors.append(.warning(.wholeFile(name: name), key: SettingKey.httpTokens.path, message))
+            + "run one Mastergate for each server, with only that server's tokens. If they are one server, spell it alike"
+        errors.append(.refusal(.wholeFile(name: name), key: SettingKey.httpTokens.path, message))
     }
 
     /// Spells equal addresses alike. What is no address may be a part of a password.
@@ -73,20 +78,23 @@ struct TokenFile {
         let token = Array(member.key.utf8)
         do throws(SettingFault) {
             if let doubt = try SecretCheck.doubt(about: Secret(token)) {
-                errors.append(.warning(member.keyPlace.inFile(name), key: SettingKey.httpTokens.path, "a token \(doubt)"))
+                errors.append(doubt.prefixed("a token ").remark(member.keyPlace.inFile(name), .httpTokens, cure: "Write a random token"))
             }
         } catch { return add(member.keyPlace, "a token \(error.message)") }
         do throws(AccessToken.Problem) {
             switch member.value.content {
-            case .null:
-                let message: String = "the rights of a token are missing, which allows everything. Write the rights, or \"*\" for all"
-                errors.append(.gap(member.keyPlace.inFile(name), key: SettingKey.httpTokens.path, message))
-                tokens.append(try AccessToken(token, rights: ""))
+            case .null: refuseMissingRights(at: member.keyPlace)
+            case .scalar(let rights) where rights.allSatisfy(\.isWhitespace): refuseMissingRights(at: member.keyPlace)
             case .scalar(let rights): tokens.append(try AccessToken(token, rights: rights))
             case .sequence: add(member.value.place, "expected the rights of a token, found a list")
             case .mapping(let members): try read(token, members, member.value.place)
             }
         } catch { add(member.value.place, "the rights of a token: a rule \(error.message)") }
+    }
+
+    private mutating func refuseMissingRights(at place: YAMLPlace) {
+        let message = "the rights of a token are empty, which would let it do everything. Write its rights, or \"*\" for all"
+        errors.append(.refusal(place.inFile(name), key: SettingKey.httpTokens.path, message))
     }
 
     private mutating func read(_ token: [UInt8], _ members: [YAMLNode.Entry], _ place: YAMLPlace) throws(AccessToken.Problem) {
@@ -113,6 +121,9 @@ struct TokenFile {
             default: add(member.keyPlace, "unknown key of a token; known are rights, connection_string, srh_id and max_connections")
             }
         }
+        // A file of serverless-redis-http names servers, and no rights.
+        let isOfServer = !members.contains { $0.key == "rights" } && members.contains { $0.key == "connection_string" && $0.value.text != nil }
+        guard isOfServer || !rights.allSatisfy(\.isWhitespace) else { return refuseMissingRights(at: place) }
         tokens.append(try AccessToken(token, rights: rights, database: database, redisUser: user))
     }
 }

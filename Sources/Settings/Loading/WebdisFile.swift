@@ -315,12 +315,12 @@ package struct WebdisFile {
             default: unknown(member, in: "acl", among: ["ip", "http_basic_auth", "enabled", "disabled"])
             }
         }
-        guard !errors[errorCount...].contains(where: { !$0.isWarning }) else { return nil }
+        guard !Array(errors[errorCount...]).hasErrors else { return nil }
         guard !allowed.isEmpty || !denied.isEmpty else {
             if range != nil || login != nil {
                 let message: String =
                     #"this entry names no command, so it keeps nobody out. Give it "enabled": ["*"], and put {"disabled": ["*"]} before it"#
-                errors.append(.gap(source(place), key: SettingKey.httpACL.path, message))
+                errors.append(.refusal(source(place), key: SettingKey.httpACL.path, message))
             }
             return nil
         }
@@ -333,9 +333,7 @@ package struct WebdisFile {
             return nil
         }
         let password = Secret(utf8: String(text.value[colon...].dropFirst()))
-        do {
-            if !password.isEmpty, let doubt = try SecretCheck.doubt(about: password) { errors.append(.warning(text.source, key: path, doubt)) }
-        } catch { wrong(node, path, error.message) }
+        do { if !password.isEmpty { _ = try SecretCheck.doubt(about: password) } } catch { wrong(node, path, error.message) }
         return Secret(utf8: text.value)
     }
 

@@ -15,12 +15,13 @@ struct Misreadings {
         self.isOfWebdis = isOfWebdis
     }
 
-    var warnings: [SettingsError] {
+    var remarks: [SettingsError] {
         let ofItems: [SettingsError] = entry.items.compactMap { item in doubt(about: item.text).map { .warning(item.source, key: key.path, $0) } }
         let prefixes: [String] = entry.known.map { $0.routes.map(\.prefix) + $0.faults.map(\.prefix) } ?? []
         let ofTags: [String] = (entry.known?.routes ?? []).compactMap { TextDoubts.aboutVariable(in: $0.hashTag) }
-        let ofWhole: [String] = prefixes.compactMap(PatternDoubts.aboutPrefix) + ofTags + (key.type == .rules ? RuleDoubts(entry.items).all : [])
-        return ofItems + ofWhole.map { .warning(entry.source, key: key.path, $0) }
+        let rules: RuleDoubts = RuleDoubts(key.type == .rules ? entry.items : [])
+        let ofWhole: [String] = prefixes.compactMap(PatternDoubts.aboutPrefix) + ofTags + rules.patterns
+        return ofItems + ofWhole.map { .warning(entry.source, key: key.path, $0) } + rules.cuts.map { .refusal(entry.source, key: key.path, $0) }
     }
 
     private func doubt(about text: String) -> String? {

@@ -2,7 +2,9 @@ import Access
 
 /// Finds the rules that a comma has cut in two, and the patterns that are no globs of what they mean. It shows no text of a rule, which may hold a password.
 struct RuleDoubts {
-    private(set) var all: [String] = []
+    /// These give somebody more than was meant.
+    private(set) var cuts: [String] = []
+    private(set) var patterns: [String] = []
 
     init(_ items: [SettingEntry.Item]) {
         // The last rule before these commas that holds only for some clients.
@@ -11,17 +13,19 @@ struct RuleDoubts {
             guard let rule = try? CommandRule(parsing: item.text) else { return }
             if !item.followsComma { limited = nil }
             if let limited, let lost: String = Self.condition(of: limited.rule, lostBy: rule), Self.grants(rule) {
-                all.append(
-                    "a comma ends rule \(limited.number), so rule \(number) holds without the \(lost) of rule \(limited.number). "
+                cuts.append(
+                    "a comma ends rule \(limited.number), so rule \(number) holds for everybody, without the \(lost) of rule \(limited.number). "
                         + "If both are one rule, write a space for the comma. "
-                        + "Otherwise write the rules as a list of quoted texts. `mastergate check-config --access` shows who may do what")
+                        + "Otherwise write the rules as a list of quoted texts")
             }
             if rule.login != nil || rule.range != nil { limited = (number, rule) }
             let patterns: [String] = ((rule.keyPatterns ?? []) + (rule.channelPatterns ?? [])).map { String(decoding: $0, as: UTF8.self) }
             if patterns.contains(where: PatternDoubts.isNoGlob) {
-                all.append("a pattern of rule \(number) is read as one glob, not as a regular expression, a list or a variable. Write ~app:* ~web:*")
+                self.patterns.append(
+                    "a pattern of rule \(number) is read as one glob, not as a regular expression, a list or a variable. Write ~app:* ~web:*")
             } else if patterns.contains(where: { $0.hasSuffix(":") }) {
-                all.append("a pattern of rule \(number) ends in a colon, so it is read as one whole name. Add a * for all names with that prefix")
+                self.patterns.append(
+                    "a pattern of rule \(number) ends in a colon, so it is read as one whole name. Add a * for all names with that prefix")
             }
         }
     }

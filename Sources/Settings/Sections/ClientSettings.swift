@@ -12,7 +12,7 @@ extension Settings {
         package var limitsRates: Bool { ratePerAddress > 0 || ratePerUser > 0 }
         /// How long a client may be ahead of these rates.
         package var rateBurstMilliseconds: Int
-        /// The settings about which no warning of access is given.
+        /// The guards that are missing on purpose.
         package var acceptedGaps: [String]
     }
 }

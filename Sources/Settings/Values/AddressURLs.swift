@@ -9,7 +9,7 @@ struct AddressURLs {
     private var implied: [(key: SettingKey, text: String)] = []
     /// See ``RedisURL/loneName``.
     private var lone: (name: String, user: SettingKey, password: SettingKey)?
-    private var idleOptions: [String] = []
+    private var idleOptions: [(name: String, value: String)] = []
 
     private static let keys: [SettingKey] = [.upstream, .cluster, .sentinelAddresses]
 
@@ -34,10 +34,31 @@ struct AddressURLs {
                 guard winners[entry.key.path] == index else { continue }
                 additions += try urls.entries(beside: &given)
                 result.append(SettingEntry(urls.own(urls.target), sequence: urls.hosts, entry.source))
-                errors += urls.idleOptions.map { .warning(entry.source, key: entry.key.path, "the option \($0) of the URL has no effect; remove it") }
+                errors += urls.idleOptions.map { urls.remark(about: $0, beside: given) }
             } catch { errors.append(SettingsError(entry.source, key: entry.key.path, error.message)) }
         }
         return result + additions
+    }
+
+    /// An option that Mastergate does not know is refused if it may choose the master, or ask for TLS.
+    private func remark(about option: (name: String, value: String), beside given: [String: SettingEntry]) -> SettingsError {
+        let name: String = option.name.lowercased()
+        let problem: String = "the option \(QuotedText.message(option.name)) of the URL has no effect"
+        let isOfSentinels: Bool = target.path == SettingKey.sentinelAddresses.path
+        let masterKey: SettingKey = own(.sentinelMasterNames)
+        let mayBeName: Bool = MasterName.isValid(option.value) && option.value.first?.isNumber == false && InputText.boolean(option.value) == nil
+        let isOfTLS: Bool = ["ssl", "tls", "cert"].contains(where: name.contains)
+        let named: [String]? = given[masterKey.path]?.items.map(\.text)
+        if isOfSentinels, mayBeName, !isOfTLS, named.map({ name.contains("master") && $0 != [option.value] }) ?? true {
+            let cure: String = "Name the master by `\(masterKey.path): NAME`, and remove the option"
+            return .refusal(entry.source, key: entry.key.path, "\(problem), so another master may get the writes. \(cure)")
+        }
+        let switches: [SettingKey] = [own(isOfSentinels ? .sentinelTLS : .redisTLS), .tls]
+        if isOfTLS, !switches.contains(where: { given[$0.path]?.items.first.flatMap { InputText.boolean($0.text) } != nil }) {
+            return .refusal(
+                entry.source, key: entry.key.path, "\(problem), so the password travels in the clear. Write rediss://, or remove the option")
+        }
+        return .warning(entry.source, key: entry.key.path, "\(problem); remove it")
     }
 
     /// Returns the setting `key` of the pool that the URLs belong to.
@@ -88,7 +109,7 @@ struct AddressURLs {
             case "sentinelpassword": try imply(.sentinelPassword, value)
             case "master", "mastername", "servicename", "sentinelmasterid": try imply(.sentinelMasterNames, value)
             case "ssl", "tls": for key in tls { try imply(key, InputText.boolean(value).map { String($0) } ?? value) }
-            default: idleOptions.append(QuotedText.message(name))
+            default: idleOptions.append((name, value))
             }
         }
         guard database == nil || database == "0" else {

@@ -66,13 +66,16 @@ package enum SecretReference: Equatable, Sendable {
     /// - Parameter isList: whether each line is a secret of its own.
     package func resolve(
         isList: Bool, environment: [String: String], readFile: (String) throws -> [UInt8]
-    ) throws(SettingFault) -> (secrets: [Secret], doubts: [String]) {
+    ) throws(SettingFault) -> (secrets: [Secret], doubts: [SecretCheck.Doubt]) {
         let (secret, origin): (Secret, String)
         switch self {
         case .none: return ([], [])
         case .enclosed(let reference):
             let (secrets, doubts) = try reference.resolve(isList: isList, environment: environment, readFile: readFile)
-            return (secrets, ["the reference is in quotes or after blanks, and is followed all the same; remove them"] + doubts)
+            return (
+                secrets,
+                [SecretCheck.Doubt(message: "the reference is in quotes or after blanks, and is followed all the same; remove them")] + doubts
+            )
         case .value(let given), .literal(let given):
             // A printed configuration can be loaded again, but its masks must not become passwords.
             guard given != Secret(utf8: Secret.mask) else { throw SettingFault("is the mask of a printed configuration, not a secret") }
@@ -89,7 +92,7 @@ package enum SecretReference: Equatable, Sendable {
         guard !secret.isEmpty else { throw SettingFault("\(origin)is empty") }
         do throws(SettingFault) {
             let (secrets, doubts) = isList ? try SecretCheck.lines(of: secret) : ([secret], try SecretCheck.doubt(about: secret).map { [$0] } ?? [])
-            return (secrets, doubts.map { origin + $0 })
+            return (secrets, doubts.map { $0.prefixed(origin) })
         } catch { throw SettingFault(origin + error.message) }
     }
 

@@ -62,29 +62,6 @@ package final class LearnedCommands {
         return isPatient ? .awaited : .untold
     }
 
-    /// Returns false if the masters behind `pool` have denied each of these commands. While it is nil, they are asked; their answer wakes the
-    /// pool's waiters.
-    package func mayInclude(anyOf names: [String], at pool: UpstreamPool, identity: Int) -> Bool? {
-        let masters: [UpstreamPool] =
-            pool.serverGroup.map { group in group.map.pools.compactMap { group.pools($0.masters).first(where: \.isAnswering) } } ?? [pool]
-        var isAwaited: Bool = masters.isEmpty
-        for name in names.map({ Array($0.utf8) }) {
-            guard catalog.table.place(of: name.span, second: Span()) == nil else { return true }
-            guard let question = catalog.question(about: name.span, at: nil) else { continue }
-            for master in masters {
-                inquiry(at: master).identity = master.access.isKnownToWantPassword() ? identity : 0
-                switch inquiry(at: master).verdict(on: question, since: pool.loop.nowMilliseconds - Self.absenceMilliseconds) {
-                case .absent: break
-                case .untold: return true
-                case .awaited:
-                    isAwaited = true
-                    pool.serverGroup?.follow(master)
-                }
-            }
-        }
-        return isAwaited ? nil : false
-    }
-
     /// Notes that modules may have been loaded or unloaded.
     func askAgain() { for inquiry in inquiries.values { inquiry.askAgain() } }
 

@@ -18,7 +18,7 @@ extension LoopContext {
     package func logAccess(_ client: ClientFacts, _ words: [String], _ microseconds: Int, status: Int? = nil, forwarded: String? = nil) {
         guard accessLog?.takes(now: loop.nowMilliseconds) == true else { return }
         let name = words.first?.uppercased() ?? ""
-        let command = words.count > 1 && !settings.admin.hidesKeys ? name + " " + ShownKey.beginning(words[1]) : name
+        let command = words.count > 1 && settings.admin.hidesKeys != true ? name + " " + ShownKey.beginning(words[1]) : name
         var metadata: Logger.Metadata = [
             "front": "\(client.front)", "peer": "\(client.address)", "command": "\(command)", "us": "\(microseconds)",
         ]

@@ -25,7 +25,6 @@ package protocol LoopEvents: AnyObject {
     func checkMap(of pool: UpstreamPool)
     /// The master refuses the proxy's password on a link for clients, with this error text; nil once it accepts it again.
     func linksRefused(_ pool: UpstreamPool, _ words: String?)
-    func saw(_ mistake: ProxyMistake, of proxy: String)
     func clientGotCrossSlot(at pool: UpstreamPool)
 }
 

@@ -76,8 +76,11 @@ public final class ServerAccess {
     /// Whether Redis recently refused a link without a password.
     public var refusesWithoutPassword: Bool { lacksPassword && observed.verdict(now: pool.loop.nowMilliseconds) == .refused }
 
+    /// Whether clients bring the password, as far as this loop has seen.
+    public var hasAskedForPassword: Bool { lacksPassword && demandsPassword }
+
     /// Returns whether Redis refused the last link without a password, however long ago. If that is not recent, it is checked again.
-    func isKnownToWantPassword() -> Bool { lacksPassword && demandsPassword && verdictOnNewcomers() != .served }
+    func isKnownToWantPassword() -> Bool { hasAskedForPassword && verdictOnNewcomers() != .served }
 
     /// Whether Redis recently served a link without a password.
     public var servesWithoutPassword: Bool {

@@ -70,7 +70,6 @@ passwords:
 #     # Leave the second rule out if clients from outside reach the service below with
 #     # the externalTrafficPolicy Cluster: they connect directly too, with a node's address.
 #     acl: ["+* -@admin -flushall -flushdb -swapdb -config -acl", "direct=10.0.0.0/8 +*"]
-#     token_rights: narrow
 # Without a password, the chart sets client.allow to the private networks. With any allowlist, proxy_protocol needs proxy_protocol_from.
 # It also sets admin.commands_allow to loopback, so commands inside the pod need no admin.token.
 settings: {}

@@ -13,7 +13,7 @@ listen:
 http:
   address: ":7379"
   # The pods of the ingress controller. Their word counts for who a client is. Narrow this to the network of your pods, but keep the
-  # controller in it: one that is not listed counts as a client itself, and forwarded_allow does not judge those behind it.
+  # controller in it: the requests of one that is not listed get 403.
   trusted_proxies: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16, 100.64.0.0/10, "fc00::/7"]
   # The header that the controller writes. A client could send the other one itself.
   forwarded_header: x-forwarded-for
@@ -25,8 +25,6 @@ http:
     - "+* -@admin -flushall -flushdb -swapdb -config -acl"
     # The network of your pods. No request that comes by the ingress matches direct=, whatever address the controller sees.
     - "direct=10.0.0.0/8 +*"
-  # If you add tokens, these rules hold for them too.
-  token_rights: narrow
 admin:
   address: ":9379"
   # Whoever may scrape the metrics can read the status page too.
