@@ -172,7 +172,7 @@ extension RealServers {
             let others = try (1...2).map { try ListWriter(port: proxy.respPort, key: cluster.key(of: $0)) }
             for other in others { try other.await(50) }
             cluster.nodes[0].process.kill9()
-            try Patience.wait("the loss to be seen") { (try proxy.metric("mastergate_upstream_errors_total") ?? 0) > 0 }
+            try Patience.wait("the loss to be seen") { proxy.log.contains("a node of the cluster cannot be used") }
             try client.send("INCR", key)
             // The others go on while no replica has taken over yet.
             for other in others { try other.await(50) }
