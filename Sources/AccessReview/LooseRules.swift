@@ -37,13 +37,18 @@ struct LooseRules {
 
     private func undoing(ofRule index: Int) -> String? {
         let rule: CommandRule = acl.rules[index]
-        let later: [Int] = acl.rules.indices.dropFirst(index + 1).filter { acl.rules[$0].holds(forAllClientsOf: rule) }
+        let later: [Int] = acl.rules.indices.dropFirst(index + 1).filter { holds(acl.rules[$0], forAllClientsOf: rule) }
         guard let undoing = later.last(where: { acl.rules[$0].allowed.contains(.every) }) else { return nil }
         let renewed: [CommandRule.CommandName] = acl.rules[undoing...].flatMap(\.denied)
         let lost: CommandRule.CommandName? = rule.denied.first { denial in denial != .every && !renewed.contains { $0.covers(denial) } }
         return lost.map {
             "rule \(undoing + 1) undoes `-\($0.text)` of rule \(index + 1), so its clients may run that. Move rule \(index + 1) down, or remove it"
         }
+    }
+
+    private func holds(_ later: CommandRule, forAllClientsOf rule: CommandRule) -> Bool {
+        guard later.login == nil || later.login == rule.login else { return false }
+        return later.coversNetwork(of: rule) || later.allowed.contains(.every) && audiences.allSatisfy { $0.admitsNobody(outside: later) }
     }
 
     /// A login that any rule names passes the gateway's password, from every address.
@@ -118,8 +123,15 @@ extension CommandRule {
 
     fileprivate func contains(_ origin: GatewayAudience.Origin) -> Bool { origin.isInRange(of: self) }
 
-    fileprivate func holds(forAllClientsOf other: CommandRule) -> Bool {
-        let coversNetwork: Bool = range.map { own in other.range.map(own.contains) == true && (other.isDirect || !isDirect) } ?? true
-        return coversNetwork && (login == nil || login == other.login)
+    fileprivate func coversNetwork(of other: CommandRule) -> Bool {
+        range.map { own in other.range.map(own.contains) == true && (other.isDirect || !isDirect) } ?? true
+    }
+}
+
+extension GatewayAudience {
+    /// A port on loopback may always have a web server in front of it, whose clients are elsewhere.
+    fileprivate func admitsNobody(outside rule: CommandRule) -> Bool {
+        let isOnlyDirect: Bool = !isBehindWebServer && !entrance.isUnixSocket && directClasses.contains { !$0.sample.isLoopback }
+        return isOnlyDirect && directClasses.allSatisfy { rule.contains(.direct($0.sample)) }
     }
 }

@@ -22,9 +22,9 @@ struct OpenData {
         guard !resp.isEmpty || !http.isEmpty else { return [] }
         func isWritten(_ entrance: Entrance) -> Bool { !resolved.documentedServices.contains(entrance.service.name) }
         let written: SettingsError? = gap(resp: resp.filter(isWritten), http: http.filter(isWritten), loginsByData(withDocuments: false))
-        if let gap = written ?? openedLoopback(resp: resp.filter(isWritten), http: http.filter(isWritten)) { return [gap] }
+        if let gap = written ?? openedLoopback(among: http.filter(isWritten)) { return [gap] }
         // A document must not stop the process, nor the other documents.
-        guard let gap = gap(resp: resp, http: http, loginsByData(withDocuments: true)) ?? openedLoopback(resp: resp, http: http),
+        guard let gap = gap(resp: resp, http: http, loginsByData(withDocuments: true)) ?? openedLoopback(among: http),
             !settings.client.acceptedGaps.contains(gap.key)
         else { return [] }
         return [.warning(.standard, key: gap.key, "\(gap.message). If that is meant, add \(gap.key) to client.accepted_gaps")]
@@ -45,14 +45,9 @@ struct OpenData {
         return nil
     }
 
-    /// Without any guard, a port stays on loopback in place of a password. A web server or a load balancer undoes that.
-    private func openedLoopback(resp: [Entrance], http: [Entrance]) -> SettingsError? {
+    /// Without any guard, a port stays on loopback in place of a password. A web server undoes that.
+    private func openedLoopback(among http: [Entrance]) -> SettingsError? {
         let gateway: Settings.Gateway = settings.http.gateway
-        if !resp.isEmpty, settings.listen.expectsProxyHeader, settings.listen.allowlist.isEmpty {
-            let problem: String =
-                "the Redis port is set up for a load balancer but has no password, so every client of that balancer can run commands"
-            return .gap(.standard, key: SettingKey.clientPassword.path, "\(problem). \(cure(.clientPassword))")
-        }
         guard !http.isEmpty, settings.http.allowlist.isEmpty, gateway.forwardedAllowlist.isEmpty, gateway.acl.allowsByDefault else { return nil }
         let problem: String = "the HTTP port is set up for a web server but has no password, so every client of that server can run commands"
         return .gap(.standard, key: SettingKey.httpPassword.path, "\(problem). \(cure(.httpPassword))")

@@ -148,6 +148,7 @@ public struct GatewayRouter {
         }
         if query.count > 0 { try QueryOptions(query).apply(to: &command) }
         if let answer = refusal(of: &command, head, in: bytes) { throw answer }
+        if command.presentation.format != .json, !rules.isWebdis, writesWithoutEnding(command, of: path) { throw .endingOfWrite }
         if command.argumentCount > 1, let subscription = SubscriptionCommand(command.arguments.span.extracting(command.name)),
             subscription.isSubscribe
         {
@@ -163,6 +164,14 @@ public struct GatewayRouter {
         if command.acceptsEvents { command.presentation.framing.isEventSource = EventStream.isOfBrowser(head, in: bytes) }
         if command.mayLast { command.sender = CommandSender(GatewayClient(head, in: bytes, peer: peer, rules, keepsLogin: true)) }
         if let value = head.ifNoneMatch { command.presentation.setOption(\.ifNoneMatch, Self.copy(value, of: bytes)) }
+    }
+
+    /// Returns whether a write has lost an ending such as `.css`, so that `app.css` and `app.js` would be one key.
+    @inline(never) private func writesWithoutEnding(_ command: GatewayCommand, of path: Span<UInt8>) -> Bool {
+        let endsInArgument: Bool = isBodyCommand || path.count > 1 && ByteSearch.firstIndex(of: UInt8(ascii: "/"), in: path, from: 1) != nil
+        guard command.presentation.format.isOnlyContentType, endsInArgument, let first = command.firstArgument else { return false }
+        let name: Span<UInt8> = command.arguments.span.extracting(command.name)
+        return !ReadingCommand.isNamed(name, command.arguments.span.extracting(first)) && SubscriptionCommand(name) == nil
     }
 
     /// Returns whether a path names SUBSCRIBE or PSUBSCRIBE. Some clients send a meaningless body with them.

@@ -289,7 +289,7 @@ public struct HTTPIntake {
             if !namesServer { memo.findings.insert(finding) }
         }
         guard !rules.asksForLogin else { return refusalOfCredentials(head, bytes, rules) }
-        return head.isForwarded || head.isSurelyFromBrowser ? StrangerCheck.refusal(of: head, in: bytes, peer: peer, rules) : nil
+        return head.isRelayed || head.isSurelyFromBrowser ? StrangerCheck.refusal(of: head, in: bytes, peer: peer, rules) : nil
     }
 
     @inline(never) private static func refusal(ofAddressIn head: RequestHead, _ bytes: Span<UInt8>, _ peer: IPAddress?, _ rules: GatewayRules)

@@ -4,11 +4,14 @@ extension RequestHead {
     /// Whether a proxy has passed the request on, and names its client in any of the usual fields.
     public var isForwarded: Bool { signs.contains(.forwarded) }
 
+    /// Whether a proxy has passed the request on, with or without the name of its client.
+    public var isRelayed: Bool { !signs.isDisjoint(with: [.forwarded, .relayed]) }
+
     /// Whether the request has a field that browsers send and libraries do not.
     public var isSurelyFromBrowser: Bool { !signs.isDisjoint(with: [.browserAgent, .fetchSite, .referrer]) }
 
     /// Whether a browser does not say which page has sent the request. Any page can cause that at a plain address other than loopback.
-    public var hidesPage: Bool { signs.subtracting(.forwarded) == .browserAgent && origin == nil }
+    public var hidesPage: Bool { signs.subtracting([.forwarded, .relayed]) == .browserAgent && origin == nil }
 
     /// Returns whether a browser may have sent the request. Some libraries state an origin or a purpose too.
     ///

@@ -65,6 +65,9 @@ public enum RenderFormat: UInt8, CaseIterable, Equatable, Sendable {
         }
     }
 
+    /// Whether the extension renders like another one, and differs only in the content type. Such extensions are those of files.
+    public var isOnlyContentType: Bool { self == .javaScript || renderer == .text && self != .plainText }
+
     /// Whether compression is worthwhile. Images are already compressed.
     public var isCompressible: Bool { self != .png && self != .jpg && self != .jpeg }
 

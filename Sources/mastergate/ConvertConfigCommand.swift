@@ -20,10 +20,23 @@ struct ConvertConfigCommand: ParsableCommand {
             loaded.printWarnings()
             // The new file says what Webdis has taken for granted.
             if !loaded.gapsOfWebdis.isEmpty { input.flags = [(SettingKey.clientAcceptedGaps.flag, loaded.gapsOfWebdis.joined(separator: ","))] }
-            StandardStreams.writeOutput(try Settings.load(input).resolved.writtenYAML)
+            let converted: String = try Settings.load(input).resolved.writtenYAML
+            StandardStreams.writeOutput(converted)
+            printRefusals(of: converted, environment: environment)
         } catch {
             StandardStreams.writeError("\(error)\n")
             throw ExitCode.configuration
+        }
+    }
+
+    /// What only warns in a webdis.json may refuse the same settings in YAML.
+    private func printRefusals(of converted: String, environment: [String: String]) {
+        let name: String = "the converted file"
+        let input = SettingsInput(file: name, environment: environment) { $0 == name ? Array(converted.utf8) : try BoundedFile.read($0) }
+        do throws(SettingsErrors) {
+            _ = try Settings.load(input, review: AccessReview.remarks)
+        } catch {
+            StandardStreams.writeError("Change these settings before you use the result:\n\(error)\n")
         }
     }
 }

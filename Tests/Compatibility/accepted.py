@@ -47,6 +47,7 @@ IN_THE_PROGRAM: list[Accepted | Undocumented] = [
         [Change("settings", "sentinel.on_quorum_loss", "serve", "protect")],
     ),
     Accepted("v0.9.0", "`redis.read_max_lag: 0` keeps the former behaviour.", [Change("settings", "redis.read_max_lag", "0", "10s")]),
+    Accepted("v0.9.0", "`http.token_rights` is now `narrow` by default", [Change("settings", "http.token_rights", "replace", "narrow")]),
 ]
 
 IN_THE_CONFIGURATIONS: list[Accepted] = []

@@ -38,6 +38,17 @@ import Testing
         #expect(status(Self.browser + "Authorization: Bearer t\r\n", GatewayRules(token: Secret(utf8: "t")), line: write) == nil)
     }
 
+    @Test("a write does not lose the ending of a file's name") func ending() {
+        for line in ["GET /SET/app.css/x.js", "POST /DEL/logo.png", "GET /1/SET/lang/Node.js"] {
+            #expect(
+                status("", GatewayRules(), line: line) == 400
+                    && status("", GatewayRules(isWebdis: true), line: line.replacing("POST", with: "GET")) == nil)
+        }
+        for line in ["GET /GET/app.css", "POST /DEL/logo%2Epng", "POST /INCR/n.txt", "GET /SUBSCRIBE/news.js", "GET /PING.html"] {
+            #expect(status("", GatewayRules(), line: line) == nil)
+        }
+    }
+
     @Test("without a login, a browser must use a name that nobody else can point here") func rebinding() throws {
         let open = GatewayRules(allowlist: Allowlist(try ranges("10.0.0.0/8")))
         #expect(status(Self.browser, open, host: "other.example:7379") == 421 && status(Self.browser, open, host: "other") == 421)
@@ -50,7 +61,10 @@ import Testing
 
     @Test(
         "a forwarded request needs a login, a list or a rule",
-        arguments: ["X-Forwarded-For: 10.1.0.5", "Forwarded: for=10.1.0.5", "X-Real-IP: 10.1.0.5", "CF-Connecting-IP: 10.1.0.5"])
+        arguments: [
+            "X-Forwarded-For: 10.1.0.5", "Forwarded: for=10.1.0.5", "X-Real-IP: 10.1.0.5", "CF-Connecting-IP: 10.1.0.5", "Fly-Client-IP: 10.1.0.5",
+            "Via: 1.1 web",
+        ])
     func forwarded(field: String) throws {
         let fields = field + "\r\n"
         #expect(status(fields, GatewayRules()) == 403)

@@ -65,6 +65,7 @@ extension RealServers {
             // Each login has a rate of its own.
             let other = try redis.mastergate([
                 "--client-rate-per-user", "1", "--client-rate-burst", "5s", "--http-acl", "auth=ann:a +ping", "--http-acl", "auth=bob:b +ping",
+                "--http-acl-default", "deny",
             ])
             let http = try other.http()
             func statuses(_ login: String) throws -> [Int] {

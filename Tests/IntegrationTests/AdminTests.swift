@@ -24,7 +24,7 @@ extension RealServers {
         @Test("a change needs PUT from an allowed address, or POST with the token")
         func aChangeNeedsPUTFromAnAllowedAddress() throws {
             let redis = try RedisServer()
-            let open = try redis.mastergate(["--admin-token", "t0ken"])
+            let open = try redis.mastergate(["--admin-token", "t0ken", "--admin-commands-allow", "127.0.0.1"])
             #expect(try status(open, "PUT", "/pause") == 200)
             #expect(try status(open, "PUT", "/resume") == 200)
             // Any web page can make a browser send this request.
@@ -43,7 +43,7 @@ extension RealServers {
         @Test("a page of another origin cannot run commands, not even with the token")
         func aPageOfAnotherOriginCannotRunCommands() throws {
             let redis = try RedisServer()
-            let proxy = try redis.mastergate(["--admin-token", "t0ken"])
+            let proxy = try redis.mastergate(["--admin-token", "t0ken", "--admin-commands-allow", "127.0.0.1"])
             let foreign = [["Origin": "http://evil.example"], ["Origin": "null"], ["Sec-Fetch-Site": "cross-site"], ["Sec-Fetch-Site": "same-site"]]
             for fields in foreign {
                 for path in ["/pause", "/resume", "/reload", "/failover", "/drain", "/upgrade", "/log_level?level=error"] {
@@ -171,7 +171,7 @@ extension RealServers {
 
         @Test("redis-cli can talk to the admin port in RESP") func redisCliCanTalkToTheAdminPortInRESP() throws {
             let cluster = try LocalCluster.started()
-            let proxy = try cluster.mastergate(["--admin-token", "t0ken"])
+            let proxy = try cluster.mastergate(["--admin-token", "t0ken", "--admin-commands-allow", "127.0.0.1"])
             try proxy.awaitReady()
             let console = try RESPClient(port: proxy.adminPort)
             #expect(try console.command("PING") == .simpleString("PONG"))

@@ -13,7 +13,7 @@ extension RealServers {
 
         @Test("HTTP/2 offers the same gateway as HTTP/1") func http2OffersTheSameGatewayAsHTTP1() throws {
             let redis = try RedisServer()
-            let proxy = try redis.mastergate(["--http-base-path", "/redis", "--http-health", "true"])
+            let proxy = try redis.mastergate(["--http-base-path", "/redis", "--http-health", "true", "--client-accepted-gaps", "http.password"])
             let client = try connect(proxy)
             #expect(try client.get("/redis/SET/hello/world").text == #"{"SET":[true,"OK"]}"#)
             let answer = try client.get("/redis/GET/hello")

@@ -135,7 +135,7 @@ extension RealServers {
         func rulesAddedByAReloadApplyToTheLoginThatAClientConnectedWith() throws {
             let redis = try RedisServer()
             func write(_ acl: String) throws { _ = try redis.folder.write("http: {acl: [\(acl)]}\nreload_on_change: false\n", to: "mastergate.yaml") }
-            try write("")
+            try write("\"+*\"")
             let proxy = try redis.mastergate(["--threads", "1", "--config", "\(redis.folder.path)/mastergate.yaml"])
             let known = try webSocket(proxy, as: "web:secret")
             let stranger = try webSocket(proxy)

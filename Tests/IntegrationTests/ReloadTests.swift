@@ -129,7 +129,7 @@ extension RealServers {
 
             // Changing a setting that needs a restart is an error too.
             _ = try redis.folder.write(
-                "http:\n  etag_max: 1kb\nthreads: 1\nclient:\n  password: \"\"\nredis:\n  warm_links: 7\n", to: "mastergate.yaml")
+                "http:\n  etag_max: 1kb\nthreads: 1\nclient:\n  rate_burst: 2s\nredis:\n  warm_links: 7\n", to: "mastergate.yaml")
             (code, output) = try reload(proxy, redis)
             #expect(code == 1)
             #expect(output.contains("\(path):7:15: redis.warm_links: changes with a restart only; it was"), "\(output)")

@@ -122,10 +122,13 @@ extension RealServers {
             #expect(try waiting.response(headOnly: true)["status"] as? Int == 200)
         }
 
-        @Test("tokens without rights of their own may do what no rule denies, even if others need a rule") func tokensAndDefault() throws {
+        @Test("with replace, tokens without rights of their own may do what no rule denies, even if others need a rule") func tokensAndDefault()
+            throws
+        {
             let redis = try RedisServer()
             let proxy = try redis.mastergate([
                 "--http-token", "whole", "--http-read-only-token", "reads", "--http-acl", "-flushall", "--http-acl-default", "deny",
+                "--http-token-rights", "replace",
             ])
             func status(_ command: String, _ token: String) throws -> Int {
                 try proxy.http().request("GET", command, fields: ["Authorization": "Bearer \(token)"]).status

@@ -170,7 +170,7 @@ extension RealServers {
         }
 
         @Test("clients can verify the server's name") func clientsCanVerifyTheServersName() throws {
-            let front = try SecureFront(["--http-hosts", "redis.test"], showing: "named")
+            let front = try SecureFront(["--http-hosts", "redis.test", "--client-accepted-gaps", "http.password"], showing: "named")
             #expect(throws: (any Error).self) { try front.client().command("PING") }
             let context = try TLSClientContext(authorityFile: front.certificates.authority, serverName: "redis.test")
             #expect(try RESPClient(port: front.respPort, tls: context).command("PING") == Self.pong)

@@ -286,7 +286,9 @@ extension RealServers {
         func listenAddressChanges() throws {
             let redis = try RedisServer()
             let (settings, pidFile) = ("\(redis.folder.path)/mastergate.yaml", "\(redis.folder.path)/mastergate.pid")
-            func allow(_ ranges: String) throws { try "client: {allow: \"\(ranges)\"}\n".write(toFile: settings, atomically: true, encoding: .utf8) }
+            func allow(_ ranges: String) throws {
+                try (ranges.isEmpty ? "{}" : "client: {allow: \"\(ranges)\"}\n").write(toFile: settings, atomically: true, encoding: .utf8)
+            }
             try allow("")
             let port = try FreePort.next()
             let proxy = try redis.mastergate(

@@ -54,7 +54,7 @@ extension RealServers {
             listener.send(Array("GET /subscribe/c?_token=listener HTTP/1.1\r\nHost: gw\r\n\r\n".utf8))
             #expect(try listener.response(headOnly: true)["status"] as? Int == 200)
             #expect(String(decoding: try listener.chunk(), as: UTF8.self) == "data: subscribe,c,1\n\n")
-            try Data(#"{"two": ""}"#.utf8).write(to: URL(fileURLWithPath: path))
+            try Data(#"{"two": "*"}"#.utf8).write(to: URL(fileURLWithPath: path))
             #expect(try proxy.order("/reload").status == 200)
             try Patience.wait("the new file to be taken in") { try status("two", "/get/k") == 200 }
             #expect(try status("one", "/get/app:k") == 401)

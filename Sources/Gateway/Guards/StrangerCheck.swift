@@ -10,7 +10,7 @@ enum StrangerCheck {
         let hasCertificate: Bool = rules.certifiesOtherMachines && peer?.isLoopback == false
         guard !hasCertificate, head.method != .options else { return nil }
         let isRebound: Bool = mayBeRebound(head, in: bytes, rules)
-        guard isRebound || head.isForwarded && rules.keepsToThisMachine else { return nil }
+        guard isRebound || head.isRelayed && rules.keepsToThisMachine else { return nil }
         let client: GatewayClient = GatewayClient(head, in: bytes, peer: peer, rules)
         guard !rules.access.names(login: client.login.span), isRebound || !isChosen(client.address, by: rules.access) else { return nil }
         return rules.access.asksForLogins ? .unauthorized : isRebound ? .misdirected : .forwardedWithoutLogin

@@ -199,6 +199,13 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     static let writeOfUnknownPage = GatewayAnswer(
         status: 405, message: "this browser does not say which page has sent the request, so GET may only read; use POST or PUT",
         fields: "Allow: POST, PUT\r\n", isOurs: true)
+    static let endingOfWrite = GatewayAnswer(
+        status: 400,
+        message: """
+            the ending of this path names a content type, and would not be written. If it belongs to the key or the value, write its dot as \
+            %2E, as in /SET/app%2Ecss. If not, drop it, as in /SET/app, and choose the content type of the answer with ?type=
+            """,
+        fields: "", isOurs: true)
     /// 400, as from Upstash: JavaScript writes `undefined` so.
     static let nullArgument = GatewayAnswer(status: 400, message: "ERR null args are not supported; send the text null in quotes if it is meant")
     /// 400: see ``QueryOptions``.

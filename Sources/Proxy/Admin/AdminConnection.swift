@@ -203,7 +203,7 @@ final class AdminConnection: StreamSocketDelegate {
         }
         // Every command has its own time limit.
         deadline = nil
-        endpoint.command(request.path, query: request.query, from: head.isForwarded ? nil : socket?.peer, answer)
+        endpoint.command(request.path, query: request.query, from: head.isRelayed ? nil : socket?.peer, answer)
     }
 
     /// Answers a client from an address that is not in `admin.allow`.
@@ -218,7 +218,7 @@ final class AdminConnection: StreamSocketDelegate {
     /// localhost, without a proxy. No page of another origin can send the latter, not even by DNS rebinding.
     private func mayCommand(_ head: RequestHead, in bytes: Span<UInt8>) -> Bool {
         if token != nil, head.authorization != nil { return hasToken(head, in: bytes) }
-        guard mayCommand, !head.isForwarded, head.method == .put, let host = head.host else { return false }
+        guard mayCommand, !head.isRelayed, head.method == .put, let host = head.host else { return false }
         let text = bytes.extracting(host).withUnsafeBufferPointer { String(decoding: $0, as: UTF8.self) }
         guard let endpoint = Endpoint(text, defaultPort: 80) else { return false }
         return endpoint.address != nil || endpoint.host == "localhost"

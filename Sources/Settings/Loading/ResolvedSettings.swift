@@ -162,7 +162,7 @@ package struct ResolvedSettings: Sendable {
         func isAmong(_ keys: SettingKey...) -> Bool { keys.contains { $0.path == key.path } }
         if isAmong(.httpHTTP2, .httpCORSOrigins, .httpJSONP) { return self[.httpDialect].text == "webdis" }
         if isAmong(.adminCommandsAllow) { return secret(.adminToken) != nil }
-        return isAmong(.failoverHold, .redisTCPUserTimeout, .failoverEmptyMaster, .redisReadMaxLag, .adminHideKeys)
+        return isAmong(.failoverHold, .redisTCPUserTimeout, .failoverEmptyMaster, .redisReadMaxLag, .adminHideKeys, .sentinelOnQuorumLoss)
     }
 
     /// Returns the secret that `key` contains or refers to; nil if there is none.

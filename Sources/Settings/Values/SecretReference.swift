@@ -79,7 +79,7 @@ package enum SecretReference: Equatable, Sendable {
         case .value(let given), .literal(let given):
             // A printed configuration can be loaded again, but its masks must not become passwords.
             guard given != Secret(utf8: Secret.mask) else { throw SettingFault("is the mask of a printed configuration, not a secret") }
-            if case .literal = self, !isList || !given.lines.isEmpty { return (isList ? given.lines : [given], []) }
+            if case .literal = self, isList ? !given.lines.isEmpty : !given.isEmpty { return (isList ? given.lines : [given], []) }
             (secret, origin) = (given, "")
         case .environment(let name):
             origin = "environment variable \(QuotedText.message(name)) "
