@@ -88,7 +88,7 @@ extension GatewayAnswer {
             case .unknown: .outcomeUnknown
             case .outOfFiles: .outOfFiles
             case .dropped: .dropped
-            case .cutShort, .noMasterInPool, .noMasterInCluster, .masterLoading, .slotMoves: .masterUnavailable
+            case .cutShort, .noMasterInPool, .noMasterInCluster, .masterLoading, .slotMoves, .abandoned: .masterUnavailable
             }
     }
 }

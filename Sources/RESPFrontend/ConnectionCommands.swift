@@ -14,6 +14,7 @@ struct ConnectionCommands {
 
     let client: RESPConnection
     private var pool: UpstreamPool { client.pool }
+    private var shownUser: String { client.userName.isEmpty ? pool.users.ownName : client.userName }
     private var sender: RequestSender { RequestSender(client: client) }
 
     /// Returns nil if Redis has accepted a link with the `wanted` state.
@@ -201,8 +202,13 @@ struct ConnectionCommands {
             noteRefusalByRedis(user: user)
             result = finish(with: Array("-\(text)\r\n".utf8))
         case let consent?:
+            let formerUser: String = shownUser
             client.loggedIn(as: pool.users.identity(user: user, password: password))
             result = version.map { isAtOneMaster ? greet($0, name, with: consent) : greet($0, name) } ?? finish(with: LocalReply.ok)
+            // The links of its subscriptions would keep the rights of the former user.
+            if client.router?.isSubscribed == true, shownUser != formerUser {
+                client.close(.stateLost)
+            }
         }
         if result == .done { state.login = nil }
         return result

@@ -147,16 +147,23 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         pool.context.countBytes(bytes.count, from: owner)
         defer { if dispatcher.wait == .link { refuseIfMasterIsGivenUp() } }
         guard !hasPendingRequests, !session.needsRestoration else {
-            begunSlowPath.input.append(bytes)
+            keepWaiting(bytes)
             return processPending()
         }
         flags[.isProcessing] = true
         let used = process(bytes, at: pool)
         flags[.isProcessing] = false
-        if used < bytes.count, !flags[.hasLeft] { begunSlowPath.input.append(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
+        if used < bytes.count, !flags[.hasLeft] { keepWaiting(UnsafeRawBufferPointer(rebasing: bytes[used...])) }
         if flags[.isDueAgain] { return processPending() }
         // Without waiting input and output, reading goes on.
         if slowPath != nil || socket.unsentBytes > 0 || !socket.isReadingWanted { balanceReading() }
+    }
+
+    private func keepWaiting(_ bytes: UnsafeRawBufferPointer) {
+        begunSlowPath.input.append(bytes)
+        guard let caller = ImpatientCaller(self) else { return }
+        caller.arrived(bytes.count)
+        if dispatcher.wait == .link { caller.lackedMaster() }
     }
 
     func streamReachedEnd(_ socket: StreamSocket) {
@@ -282,11 +289,28 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     private func processPendingOnce() {
         if session.needsRestoration || slowPath?.subscriberTicket != nil { StateRestorer(client: self).holdBackPublishers() }
         if mayHaveLeftUnseen() { return }
+        if let byteCount = ImpatientCaller(self)?.abandonedBytes() {
+            refuseAbandoned(byteCount)
+            if flags[.isDueAgain] { return }
+        }
         if session.needsRestoration, socket != nil, !isRefusing, !givesUpRestoration(), !StateRestorer(client: self).restore() { return }
         defer { if !hasPendingRequests, !session.needsRestoration, !session.isPinned || own?.isReady == true { stopWaiting() } }
+        processWaiting(inputBytesMax: .max)
+    }
+
+    private func refuseAbandoned(_ byteCount: Int) {
+        if session.isPinned {
+            own?.giveUp()
+        }
+        slowPath?.refusal = .abandoned
+        processWaiting(inputBytesMax: byteCount)
+        slowPath?.refusal = nil
+    }
+
+    private func processWaiting(inputBytesMax: Int) {
         guard !hasReturnedRequests || processReturned(), let slowPath, !slowPath.input.isEmpty else { return }
         var input = slowPath.input.takeAll()
-        let used = input.withUnsafeBytes { process($0, at: pool) }
+        let used = input.withUnsafeBytes { process(UnsafeRawBufferPointer(rebasing: $0.prefix(inputBytesMax)), at: pool) }
         input.consume(used)
         guard let reason = slowPath.closeReason else { return slowPath.input.putBack(input) }
         // The end of the connection could not see this input.
@@ -345,6 +369,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         let span = bytes.bindMemory(to: UInt8.self).span
         let context = pool.context
         var offset = 0
+        if session.library === nil { session.recognizeLibrary(in: span) }
         (session.writesWait, session.isOverdue) = (pool.writesWait, slowPath?.refusal != nil)
         let (ownBefore, isWhole) = (session.ownAwaitedCount, !session.isMidRequest)
         defer {
@@ -397,7 +422,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     /// Whether the client has waited too long for its access or its state. A shared link would run its requests without either.
-    var refusesDespiteLink: Bool { (!access.isKnown || session.needsRestoration) && isRefusing }
+    var refusesDespiteLink: Bool { isRefusing && (!access.isKnown || session.needsRestoration || refusal == .abandoned) }
 
     /// Notes a login that Redis has accepted.
     func loggedIn(as identity: Int) {
@@ -537,6 +562,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     private func runAgain(_ requests: [ReturnedRequest], after server: UpstreamPool?) {
         begunSlowPath.begunRetries.add(requests, countingAt: pool)
+        ImpatientCaller(self)?.returned(requests)
         // A lost master is not tried again at once: the pool notifies the client.
         if server === pool.server, pool.server.hasRoute, !isWaiting, requests.contains(where: \.isToRun) { waitForLink() } else { proceed() }
     }
@@ -569,9 +595,14 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Why requests are refused during the current call; nil if they are not.
     var refusal: SlowPathState.Refusal? { slowPath?.refusal }
     /// Whether that is because they have waited too long.
-    var isRefusing: Bool { refusal == .overdue }
+    var isRefusing: Bool { slowPath.map { $0.refusal == .overdue || $0.refusal == .abandoned } ?? false }
+    var patienceMilliseconds: Int? { session.library?.patienceMilliseconds.flatMap { context.settings.failover.isHoldDefault ? $0 : nil } }
 
-    func waitForLink() { dispatcher.wait(for: .link, at: pool, self) }
+    func waitForLink() {
+        dispatcher.wait(for: .link, at: pool, self)
+        ImpatientCaller(self)?.lackedMaster()
+    }
+
     func awaitOwnLink() { flags[.awaitsOwnLink] = true }
 
     func waitForOwnLink() {
@@ -609,6 +640,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     func giveUpWaiting(now: Int) {
+        if !flags[.isProcessing], ImpatientCaller(self)?.abandonedBytes() != nil { processPending() }
         closeWhenSettled()
         // Restoring state has no time limit, and uses up none of the next request's, because nobody is waiting for it.
         guard hasPendingRequests || !session.needsRestoration else { return dispatcher.restartWait(now: now) }

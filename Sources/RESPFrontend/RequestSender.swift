@@ -251,6 +251,7 @@ struct RequestSender {
 
     private func overdueReply(count: Int) -> [UInt8] {
         pool.counters.refusedNoMaster += count
+        guard client.refusal != .abandoned else { return RequestFailure.abandoned.reply }
         return Array("-NOMASTER \(pool.awaited.unavailableReason); the command was not executed\r\n".utf8)
     }
 

@@ -7,12 +7,16 @@ final class SlowPathState {
     enum Refusal: Equatable {
         /// All requests have waited too long.
         case overdue
+        /// Their caller has given up, so that they must not run even if there is a link.
+        case abandoned
         /// Redis's error, for the request that needs the client's own link.
         case link([UInt8])
     }
 
     /// Input that is incomplete, or waits for earlier replies or for a link.
     var input = ByteBuffer()
+    /// The ages of the waiting requests, if the client's library gives up before the hold ends.
+    var heldWrites = HeldWrites()
     var own: OwnLink?
     private(set) var retries: RetryQueue?
     /// The login that a master is checking.

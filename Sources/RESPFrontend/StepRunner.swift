@@ -101,7 +101,8 @@ struct StepRunner {
     /// Commands that were sent behind a SELECT which has found no link must not run in the former database.
     private func selectWasRefused(hasMore: Bool) {
         let mayOthersRun = !client.refusesDespiteLink && (client.group != nil || pool.isAnswering)
-        if mayOthersRun, hasMore || client.hasReturnedRequests {
+        // Younger commands are not refused with an abandoned one.
+        if mayOthersRun && (hasMore || client.hasReturnedRequests) || client.refusal == .abandoned {
             client.close(.noMaster)
         }
     }

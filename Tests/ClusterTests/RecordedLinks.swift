@@ -60,6 +60,8 @@ final class RecordedLinks: ClusterLinks, AnswersAsBytes {
 extension ClusterLinks {
     var isMonitored: Bool { false }
     var isOutOfFiles: Bool { false }
+    func isAbandoned(_ request: [UInt8], afterMilliseconds waited: Int) -> Bool { false }
+    func requestsInFlight(at node: ClusterMap.Node) -> [UInt8] { [] }
     func mayPublish(at node: ClusterMap.Node) -> Bool { true }
     func isGivenUp(_ node: ClusterMap.Node) -> Bool { false }
     func hasGivenUpShard(inPool pool: Int) -> Bool { false }

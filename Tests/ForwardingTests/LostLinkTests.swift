@@ -66,14 +66,20 @@ extension ClientSession {
     }
 
     @Test(
-        "a script behind a read counts as a write to the keys that it declares",
+        "a script behind a read counts as a write to all keys, or to those that it declares if scripts declare them",
         arguments: [
             ("EVAL x 1 limit", true), ("FCALL f 1 limit page", true), ("EVALSHA x 2 limit page", false), ("EVAL x 0", false),
             ("EVAL x 2 limit limit:mastergate-absent", false),
         ])
     func readBeforeScript(script: String, runsAgain: Bool) {
         let read = "EVAL_RO x 1 page"
-        #expect(lost(inFlight: [read, script]).returned == [runsAgain ? .rerun(request(read)) : .unknown, .unknown])
+        #expect(lost(inFlight: [read, script]).returned == [.unknown, .unknown])
+        let rules = SessionRules(limits: RESPLimits(), authentication: nil)
+        rules.scriptsDeclareKeys = { true }
+        var session = ClientSession(rules)
+        session.pinned(now: 0)
+        for line in [read, script] { session.sends(line) }
+        #expect(session.ownLinkLost(unsentBytes: 0, replyHasBegun: false) == [runsAgain ? .rerun(request(read)) : .unknown, .unknown])
     }
 
     @Test("a read that has already cost a link is not repeated again, unless it waited for long since then")

@@ -20,6 +20,10 @@ public protocol ClusterLinks: AnyObject {
     var awaitsSlowReader: Bool { get }
     /// Returns the policy for requests to `pool`, or to any for nil.
     func recovery(ofPool pool: Int?) -> RecoveryPolicy
+    /// Returns whether the caller of a write has given up after this wait. A transaction has no `request`.
+    func isAbandoned(_ request: [UInt8], afterMilliseconds waited: Int) -> Bool
+    /// Returns the client's unanswered requests at `node`, one after the other.
+    func requestsInFlight(at node: ClusterMap.Node) -> [UInt8]
     /// Returns whether the outage of the master `node` has outlasted the hold.
     func isGivenUp(_ node: ClusterMap.Node) -> Bool
     /// Returns whether that holds for any shard of `pool`, or for slots without an owner.

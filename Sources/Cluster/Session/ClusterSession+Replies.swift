@@ -246,7 +246,13 @@ extension ClusterSession {
         if isOfReplica(next, from: node) { return readRefused(request, next, lane) }
         unsettledUntil = pending.nextPlace
         if next.slot >= 0 { refusedSlots.insert(Int(next.slot)) }
-        if record.transaction == nil {
+        if record.transaction == nil, record.refusedScript == nil,
+            let reply = OvertakenRequest.error(for: request.span, refusedBy: error, later: links.requestsInFlight(at: node), commands.table)
+        {
+            links.mapIsDoubted(by: node)
+            _ = record.takeBack(request, part: Int(next.part))
+            complete(record, reply, part: Int(next.part))
+        } else if record.transaction == nil {
             redirect(WaitingRequest(record, returned: resumed, next), by: error, next, lane)
         } else {
             transactions.refused(record, error, by: node)

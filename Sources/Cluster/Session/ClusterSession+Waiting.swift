@@ -165,6 +165,10 @@ extension ClusterSession {
             giveUp(request)
             return true
         }
+        if request.since > 0, links.isAbandoned(request.request, afterMilliseconds: now - request.since) {
+            giveUp(request, as: .abandoned)
+            return true
+        }
         if request.foundClusterDown, failsWithShard(request) { return true }
         guard now >= request.notBefore else { return false }
         if transactions.answersForWatch(record) { return true }
@@ -208,12 +212,12 @@ extension ClusterSession {
         return true
     }
 
-    private func giveUp(_ request: WaitingRequest) {
+    private func giveUp(_ request: WaitingRequest, as failure: RequestFailure? = nil) {
         if !request.record.isSilent { links.foundNoMaster(for: request.request, isPart: request.part >= 0) }
         let isLoading = node(for: request).map { map.state(of: $0)?.isLoading ?? links.isLoading($0) } ?? false
         let awaitsMove = request.record.hasMetMove && !request.foundClusterDown && node(for: request).map(links.isServing) == true
         let cause: RequestFailure = isLoading ? .masterLoading : awaitsMove ? .slotMoves : map.noMaster(for: request.slot)
-        failed(request.record, part: request.part, links.isOutOfFiles ? .outOfFiles : cause)
+        failed(request.record, part: request.part, links.isOutOfFiles ? .outOfFiles : failure ?? cause)
     }
 
     /// Gives a request up at once if its master is. Returns whether it has.

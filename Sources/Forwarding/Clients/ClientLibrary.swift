@@ -7,8 +7,13 @@ import RESP
 public final class ClientLibrary: Sendable, Hashable {
     /// Empty if not reported.
     public let name, version: [UInt8]
+    /// See ``CallerPatience``.
+    public let patienceMilliseconds: Int?
 
-    init(name: [UInt8] = [], version: [UInt8] = []) { (self.name, self.version) = (name, version) }
+    init(name: [UInt8] = [], version: [UInt8] = [], isRedisson: Bool = false) {
+        (self.name, self.version) = (name, version)
+        patienceMilliseconds = isRedisson ? CallerPatience.ofRedisson : CallerPatience.milliseconds(name: name, version: version)
+    }
 
     /// Whether it drops a connection whose first INFO names another role than it has asked the sentinels for. It accepts one that names none.
     public var checksRole: Bool { name.starts(with: "ioredis".utf8) || name.starts(with: "iovalkey".utf8) }
@@ -38,7 +43,29 @@ public final class ClientLibrary: Sendable, Hashable {
 /// The libraries of the clients that share ``SessionRules``.
 final class ClientLibraries {
     private static let countMax = 256
+    private static let greetingBytesMax: Int = 16 << 10
+    private static let greetingNames: [StaticString] = ["AUTH", "HELLO", "SELECT", "CLIENT", "READONLY"]
     private var known: Set<ClientLibrary> = []
+    private let unnamed: ClientLibrary = ClientLibrary()
+    private let redisson: ClientLibrary = ClientLibrary(isRedisson: true)
+
+    /// Returns the library of a client that has named none, by its first command after its login and options; nil if `input` lacks that command.
+    func unnamed(sending input: Span<UInt8>) -> ClientLibrary? {
+        var start: Int = 0
+        while let frame = KeptRequest.frame(in: input.extracting(droppingFirst: start)) {
+            let request: Span<UInt8> = input.extracting(start..<(start + frame.byteCount))
+            // Most other libraries, and people, write the name in small letters.
+            guard !request.spells("*1\r\n$4\r\nPING\r\n") else { return redisson }
+            guard !frame.isInline, Self.isGreeting(request.extracting(frame.name)) else { return unnamed }
+            start += frame.byteCount
+        }
+        return input.count - start > Self.greetingBytesMax ? unnamed : nil
+    }
+
+    private static func isGreeting(_ name: Span<UInt8>) -> Bool {
+        for word in greetingNames where name.spells(word) { return true }
+        return false
+    }
 
     /// Returns the shared object for `library`, or `library` itself if there are too many.
     func shared(_ library: ClientLibrary) -> ClientLibrary {
@@ -54,7 +81,7 @@ final class ClientLibraries {
         if reply == LocalReply.ok {
             let isName = ASCII.equalsIgnoringCase(attribute, "LIB-NAME")
             let said = ClientLibrary(name: isName ? text : library?.name ?? [], version: isName ? library?.version ?? [] : text)
-            library = said.name.isEmpty && said.version.isEmpty ? nil : shared(said)
+            library = said.name.isEmpty && said.version.isEmpty ? unnamed : shared(said)
         }
         return reply
     }

@@ -248,13 +248,13 @@ struct PinnedRequests {
         case .quit, .clusterQuestion: !record.link.isEndless
         case .auth, .hello: rules.authentication != nil
         case .reset, .crossProtocol, .sentinelHello, .clientTracking, .scriptDebug, .disguised: true
-        default: false
+        default: kind.callsScript && record.expectsDebugger
         }
     }
 
     /// Returns nil if the request must be sent to Redis after all.
     private func answer(_ request: ClientRequest, _ bytes: Span<UInt8>, end: Int) -> SessionStep? {
-        if let refusal = RefusedRequest.refusal(request, rules.knownLinkIDs) {
+        if let refusal = RefusedRequest.refusal(request, rules.knownLinkIDs, expectsDebugger: record.expectsDebugger) {
             return refuse(refusal, end: end)
         }
         switch request.kind {

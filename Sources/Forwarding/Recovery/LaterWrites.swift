@@ -5,10 +5,14 @@ import RESP
 /// It gets the lost requests of one client backwards, from the newest to the oldest.
 struct LaterWrites {
     private let table: CommandTable
+    private let scriptsDeclareKeys: Bool
     private var keys: Set<[UInt8]> = []
     private var includesAllKeys: Bool = false
 
-    init(_ kinds: CommandKinds) { table = kinds.fullTable }
+    init(_ kinds: CommandKinds, scriptsDeclareKeys: Bool) {
+        table = kinds.fullTable
+        self.scriptsDeclareKeys = scriptsDeclareKeys
+    }
 
     /// Returns the verdict on the next earlier request, which is `verdict` unless that would let a read see a later write.
     ///
@@ -32,7 +36,7 @@ struct LaterWrites {
             return
         }
         guard reach.mayWrite else { return }
-        guard let written = Self.keys(of: request, reach) else {
+        guard let written = keys(of: request, reach) else {
             includesAllKeys = true
             return
         }
@@ -41,14 +45,14 @@ struct LaterWrites {
 
     private func mayHaveChanged(_ read: Span<UInt8>) -> Bool {
         guard includesAllKeys || !keys.isEmpty, let reach = KeyReach(read, table), reach.readsData else { return false }
-        guard !includesAllKeys, let readKeys = Self.keys(of: read, reach) else { return true }
+        guard !includesAllKeys, let readKeys = keys(of: read, reach) else { return true }
         return !keys.isDisjoint(with: readKeys)
     }
 
-    /// Returns nil if the request may use any key. A script uses the keys that it declares, as Redis itself assumes.
-    private static func keys(of request: Span<UInt8>, _ reach: KeyReach) -> [[UInt8]]? {
+    /// Returns nil if the request may use any key.
+    private func keys(of request: Span<UInt8>, _ reach: KeyReach) -> [[UInt8]]? {
         var found: [[UInt8]] = []
-        let isComplete: Bool = reach.forEachKey(in: request, scriptsDeclareKeys: true) { found.append([UInt8]($0)) }
+        let isComplete: Bool = reach.forEachKey(in: request, scriptsDeclareKeys: scriptsDeclareKeys) { found.append([UInt8]($0)) }
         let isStandaloneScript: Bool = reach.isScript && found.contains { AbsentKey.matches($0.span) }
         return isComplete && !isStandaloneScript ? found : nil
     }

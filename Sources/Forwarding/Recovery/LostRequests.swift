@@ -40,7 +40,7 @@ struct LostRequests {
             }
         }
         assert(verdicts.count == sent.count, "Each request has one verdict")
-        var later = LaterWrites(rules.kinds)
+        var later = LaterWrites(rules.kinds, scriptsDeclareKeys: rules.scriptsDeclareKeys())
         for index in verdicts.indices.reversed() {
             verdicts[index] = later.revised(verdicts[index], on: sent[index].request ?? [])
         }

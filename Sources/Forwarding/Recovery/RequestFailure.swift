@@ -14,6 +14,8 @@ public enum RequestFailure: Sendable, Hashable {
     case outOfFiles
     /// It did not run: its client had closed its sending side while it waited, and may have given up.
     case dropped
+    /// It did not run: it has waited for as long as its library does by default.
+    case abandoned
 
     public static let lackOfFiles = "the proxy has reached its limit of open files (ulimit -n, LimitNOFILE)"
 
@@ -29,6 +31,7 @@ public enum RequestFailure: Sendable, Hashable {
             case .slotMoves: "NOMASTER the slot of these keys is still moving to another master"
             case .outOfFiles: "NOMASTER \(Self.lackOfFiles)"
             case .dropped: "NOMASTER the client closed its sending side while the command waited, so it was dropped"
+            case .abandoned: "NOMASTER there was no master within the default timeout of this library (if yours is longer, set failover.hold)"
             }
         return Array("-\(cause); the command \(self == .unknown ? "may have been" : "was not") executed\r\n".utf8)
     }

@@ -4,6 +4,7 @@ public struct Restoration {
     let knownLinkIDs: KnownLinkIDs
 
     public var hasSubscriptions: Bool { record.standing.isSubscribed }
+    public var topics: [ChannelTopic] { record.standing.topics }
 
     /// Returns what restores the state on a new link; nil while the client that gets the invalidations has no link.
     public func begin() -> RestoringLink? {

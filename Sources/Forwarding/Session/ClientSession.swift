@@ -16,6 +16,7 @@ public struct ClientSession: ~Copyable {
     // Every idle client has these, so they are ordered to leave no gaps.
     private(set) var rules: SessionRules
     private(set) var record: ClientRecord?
+    /// Nil until the client has named one, or has sent its first command.
     public internal(set) var library: ClientLibrary?
     public var state = SessionState()
     private var flags = Flags<Flag>()
@@ -70,7 +71,7 @@ public struct ClientSession: ~Copyable {
             Pin(record: record).notePause(writesWait, isOnlyForPause: isPinOver)
             let pinned = PinnedRequests(record, of: self, binding)
             guard inFlight == 0 else { return pinned.nextScan(bytes, from: start, inFlight: inFlight) }
-            if record.transaction.lost == .none, let step = pinned.nextRun(bytes, from: start, &self) {
+            if record.transaction.lost == .none, !record.expectsDebugger, let step = pinned.nextRun(bytes, from: start, &self) {
                 return step
             }
         }
@@ -115,6 +116,9 @@ public struct ClientSession: ~Copyable {
         guard isAuthenticated else { return LocalCommands(request: request, end: end, binding: binding).stepBeforeLogin(&self) }
         if let step = checkState(for: request, binding, answer: { $1.give($0, end: end, binding) }) {
             return step
+        }
+        if request.kind == .scriptDebug, let expectsDebugger = RefusedRequest.expectsDebugger(after: request) {
+            begunRecord().expectsDebugger = expectsDebugger
         }
         if binding.isPlanned {
             rules.run.read(bytes, rules.kinds)
@@ -260,6 +264,11 @@ public struct ClientSession: ~Copyable {
     public mutating func becameRedirectionTarget() { begunRecord().standing.isRedirectionTarget = true }
 
     // MARK: Other events
+
+    /// Looks for the library of a client that has named none yet.
+    @inline(never) public mutating func recognizeLibrary(in input: Span<UInt8>) {
+        library = isAtRequest ? rules.libraries.unnamed(sending: input) : nil
+    }
 
     /// Takes over the rules of a service that has moved. A client that has logged in stays so.
     public mutating func follow(_ next: SessionRules) {

@@ -3,7 +3,7 @@ import RESP
 /// Decides about a request that has not arrived whole. A small one waits for its rest. A large one passes in pieces, or is skipped in pieces.
 public struct IncompleteRequests {
     /// Size from which on a request is forwarded in pieces, in bytes.
-    private static let streamedBytes: Int = 64 << 10
+    static let streamedBytes: Int = 64 << 10
     /// The same behind routes or a cluster, where only a whole request can be sent again; and the most that is collected there.
     public static let routedInPiecesBytes: Int = 8 << 20
     private static let collectedBytesMax: Int = 1 << 30
@@ -39,6 +39,12 @@ public struct IncompleteRequests {
         }
         if let step = session.checkState(for: request, binding, answer: { reply, _ in skip(answering: reply) }) {
             return step
+        }
+        if request.kind.callsScript, record.expectsDebugger {
+            guard session.isBetweenReplies else { return .wait }
+            // Redis would run a transaction without the script.
+            return record.transaction.isOpen
+                ? .close(RefusedRequest.undebuggedScript.reply, .refused) : skip(answering: RefusedRequest.undebuggedScript.reply)
         }
         // The cursor must be checked, so a scan is needed whole. No valid pattern is that long.
         if request.kind == .scan, !record.isPinned {

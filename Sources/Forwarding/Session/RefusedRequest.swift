@@ -9,6 +9,7 @@ import RESP
 /// | CLIENT TRACKING … REDIRECT to a link whose id no client was told | another client might get the messages |
 /// | REPLICAOF, SLAVEOF from a sentinel, or with the master's own address | the sender takes this port for another server, and no master would be left |
 /// | SCRIPT DEBUG YES | Redis 7 forks for it, and the fork's output was seen on other clients' connections |
+/// | a script after that, until the debugging is ended | the client expects its writes to be undone |
 /// | SCAN, HSCAN, SSCAN, ZSCAN in a transaction or while subscribed, with a cursor that may be another server's | keys would be missed |
 /// | any of these in disguise (``CommandWord``) | the same |
 ///
@@ -20,20 +21,27 @@ enum RefusedRequest: Equatable {
     case selfFollowing
     case redirect
     case forkingDebugger
+    case undebuggedScript
     /// Redis may read an option of CLIENT TRACKING differently than it looks.
     case unclearTracking
     /// A cursor that may be another server's (``ScanCursor``), in a transaction or while subscribed: it cannot be checked there.
     case cursor
 
     /// Returns why `request` must not be sent; nil if it may be.
-    static func refusal(_ request: ClientRequest, _ knownLinkIDs: KnownLinkIDs) -> RefusedRequest? {
+    static func refusal(_ request: ClientRequest, _ knownLinkIDs: KnownLinkIDs, expectsDebugger: Bool) -> RefusedRequest? {
         switch request.kind {
+        case let kind where kind.callsScript: expectsDebugger ? .undebuggedScript : nil
         case .sentinelHello: .sentinelHello
         case .clientTracking: refusal(ofTracking: request.arguments, knownLinkIDs)
         case .scriptDebug: says("YES", request.arguments) ? .forkingDebugger : nil
         case .disguised: refusal(ofDisguised: request.arguments)
         default: nil
         }
+    }
+
+    /// Returns whether a client expects the forking debugger after this SCRIPT DEBUG; nil if it names no mode.
+    static func expectsDebugger(after request: ClientRequest) -> Bool? {
+        says("YES", request.arguments) ? true : says("NO", request.arguments) || says("SYNC", request.arguments) ? false : nil
     }
 
     private static func says(_ word: StaticString, _ arguments: [[UInt8]]) -> Bool {
@@ -83,6 +91,7 @@ enum RefusedRequest: Equatable {
         case .selfFollowing: RoleChange.selfFollowing
         case .redirect: "The client ID you want redirect to does not exist, or is not that of a client that has asked for it here by CLIENT ID"
         case .forkingDebugger: "SCRIPT DEBUG YES forks Redis, and what the fork writes reaches others; use SYNC, or connect to Redis itself"
+        case .undebuggedScript: "SCRIPT DEBUG YES was refused, so this script would really write; debug at Redis itself, or send SCRIPT DEBUG NO"
         case .cursor: "this cursor cannot be used in a transaction, nor while the client is sent messages; start again at 0"
         case .unclearTracking: "an option of CLIENT TRACKING holds a byte that no option has"
         }

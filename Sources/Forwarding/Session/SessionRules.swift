@@ -32,6 +32,8 @@ public final class SessionRules {
     public var hasRoomForLinks: (_ identity: Int) -> Bool = { _ in false }
     /// Returns whether there is memory to keep a copy of a large request, for a failover.
     public var hasRoomForCopies: () -> Bool = { true }
+    /// Returns `redis.scripts_declare_keys`.
+    public var scriptsDeclareKeys: () -> Bool = { false }
     /// Returns whether an address leads to the clients' master; nil while that is being found out.
     public var leadsToMaster: (Endpoint) -> Bool? = { _ in false }
 

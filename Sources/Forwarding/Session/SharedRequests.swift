@@ -43,7 +43,7 @@ struct SharedRequests {
             let reads = request.kind.commandClass == .read ? 1 : 0
             return request.encoded.map { .shareRewritten($0, end: end, reads: reads) } ?? .share(end: end, count: 1, reads: reads)
         }
-        if let refusal = RefusedRequest.refusal(request, rules.knownLinkIDs) {
+        if let refusal = RefusedRequest.refusal(request, rules.knownLinkIDs, expectsDebugger: session.record?.expectsDebugger == true) {
             return session.afterReplies(.answer(refusal.reply, end: end))
         }
         session.unsharedKind = request.kind

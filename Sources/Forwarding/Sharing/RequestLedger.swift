@@ -339,6 +339,19 @@ public struct RequestLedger: ~Copyable {
         }
     }
 
+    /// Returns a copy of the unanswered requests of `owner`.
+    public func requests(of owner: Owner) -> [UInt8] {
+        var (own, start): ([UInt8], Int) = ([], 0)
+        for index in 0..<used {
+            let entry: Entry = ring[(head + index) & mask]
+            let end: Int = start + Int(entry.byteCount)
+            defer { start = end }
+            guard entry.owner == owner else { continue }
+            own += requests.withSpan { KeptRequest.all(in: $0.extracting(start..<end)) }.dropFirst(Int(entry.answered)).joined()
+        }
+        return own
+    }
+
     /// Removes and returns the first kept request of the first entry.
     private mutating func takeRequest() -> [UInt8] {
         let request = requests.takeFirst(available: Int(ring[head].byteCount), isAll: ring[head].transactionReplies > 0)
@@ -355,12 +368,14 @@ public struct RequestLedger: ~Copyable {
     ///   - judged: gets each request with its verdict.
     /// - Returns: the verdicts on each owner's requests, in the order sent.
     public mutating func removeAll(
-        unsentBytes: Int, kinds: CommandKinds, now: Int = 0, ageMax: Int = .max, judged: (Owner, [UInt8], ReturnedRequest) -> Void = { _, _, _ in }
+        unsentBytes: Int, kinds: CommandKinds, now: Int = 0, ageMax: Int = .max, scriptsDeclareKeys: Bool = false,
+        judged: (Owner, [UInt8], ReturnedRequest) -> Void = { _, _, _ in }
     ) -> [(owner: Owner, requests: [ReturnedRequest])] {
         var lost: [Lost] = takeAll(unsentBytes: unsentBytes, kinds: kinds, now: now, ageMax: ageMax)
         var later: [Owner: LaterWrites] = [:]
         for (index, each) in lost.enumerated().reversed() {
-            lost[index].verdict = later[each.owner, default: LaterWrites(kinds)].revised(each.verdict, on: each.request)
+            lost[index].verdict = later[each.owner, default: LaterWrites(kinds, scriptsDeclareKeys: scriptsDeclareKeys)].revised(
+                each.verdict, on: each.request)
         }
         var places: [Owner: Int] = [:]
         var all: [(owner: Owner, requests: [ReturnedRequest])] = []

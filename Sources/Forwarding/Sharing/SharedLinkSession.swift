@@ -413,7 +413,9 @@ public struct SharedLinkSession: ~Copyable {
     ///   - now: monotonic milliseconds.
     ///   - ageMax: the longest time in flight of a request that may run again, in milliseconds.
     ///   - busyMilliseconds: how long the link has had requests in flight without a break.
-    public mutating func ended(unsentBytes: Int, isRerun: Bool = false, now: Int = 0, ageMax: Int = .max, busyMilliseconds: Int = 0) -> [Returned] {
+    public mutating func ended(
+        unsentBytes: Int, isRerun: Bool = false, now: Int = 0, ageMax: Int = .max, busyMilliseconds: Int = 0, scriptsDeclareKeys: Bool = false
+    ) -> [Returned] {
         let replyOwner = ownerOfBegunReply
         var all = (disowned?.requests ?? []).map { [kinds] owner, requests in
             let resumed = requests.map { returned -> ReturnedRequest in
@@ -423,7 +425,8 @@ public struct SharedLinkSession: ~Copyable {
             return Returned(owner: owner, requests: resumed)
         }
         var places = Dictionary(uniqueKeysWithValues: all.indices.map { (all[$0].owner, $0) })
-        let judged = ledger.removeAll(unsentBytes: unsentBytes, kinds: kinds, now: now, ageMax: ageMax) { [observer] owner, request, verdict in
+        let judged = ledger.removeAll(unsentBytes: unsentBytes, kinds: kinds, now: now, ageMax: ageMax, scriptsDeclareKeys: scriptsDeclareKeys) {
+            [observer] owner, request, verdict in
             observer?.lost(request.span, isRerun ? verdict.afterRerun : verdict, of: owner)
         }
         for (owner, lost) in judged {

@@ -9,13 +9,15 @@ final class ClientRecord {
     var standing = StandingState()
     /// The request that has begun to arrive.
     var partial: PartialRequest?
+    /// Whether SCRIPT DEBUG YES was refused. A client that ignores the refusal expects the writes of its scripts to be undone.
+    var expectsDebugger: Bool = false
     private(set) var isPinned: Bool = false
     /// As new unless the client is pinned.
     var link: OwnLinkState
 
     init(bytesMax: Int) { link = OwnLinkState(bytesMax: bytesMax) }
 
-    var isEmpty: Bool { !isPinned && partial == nil && transaction.lost == .none && standing.isEmpty }
+    var isEmpty: Bool { !isPinned && partial == nil && transaction.lost == .none && standing.isEmpty && !expectsDebugger }
     /// Whether the client has state that no link has.
     var needsRestoration: Bool { !link.hasClientState && (!standing.isEmpty || transaction.continuesElsewhere) }
     var keptBytes: Int { link.sent.keptBytes + standing.keptBytes + transaction.queued.count }

@@ -20,6 +20,8 @@ final class OwnLink: UpstreamLinkOwner {
     private(set) var receivedAt: Int = 0
     /// Since when the restoration has waited for the client that gets the invalidations.
     var listenerAwaitedSince: Int?
+    /// Nil unless its reply is awaited, ahead of those of the restoration.
+    var keyEventCheck: KeyEventCheck?
     /// The row of the last command, where the proxy answers CLIENT LIST.
     private(set) var lastRow: Int?
 

@@ -41,12 +41,19 @@ struct StateRestorer {
             return true
         }
         own.replies.restoration = restoring
-        own.link?.send(restoring.requests)
+        own.keyEventCheck = KeyEventCheck(client.session.restoration?.topics ?? [])
+        own.link?.send((own.keyEventCheck == nil ? [] : KeyEventCheck.question) + restoring.requests)
         return false
     }
 
     /// Reads a new link until the state is restored.
     func read(_ bytes: UnsafeRawBufferPointer, _ restoring: RestoringLink, on own: OwnLink) {
+        if let check = own.keyEventCheck {
+            guard let end = check.read(bytes.bindMemory(to: UInt8.self).span) else { return }
+            own.keyEventCheck = nil
+            guard !check.areEventsOff else { return client.close(.messagesMissed) }
+            return end < bytes.count ? read(UnsafeRawBufferPointer(rebasing: bytes[end...]), restoring, on: own) : ()
+        }
         var messages: [UInt8] = []
         let outcome = restoring.received(bytes, messages: &messages)
         if !messages.isEmpty {

@@ -1,7 +1,7 @@
 extension SettingKey {
     package static let failoverHold = SettingKey(
         "failover.hold", .duration(SettingBounds.optionalWait), default: "15s", isReloadable: true,
-        "How long commands wait for a new master, from the beginning of an outage; afterwards they are refused at once. Unless set, it grows to what the sentinels or the cluster need"
+        "How long commands wait for a new master, from the beginning of an outage; afterwards they are refused at once. Unless set, it grows to what the sentinels or the cluster need, and the writes of some libraries wait only for their default timeout"
     )
     package static let failoverConnections = SettingKey(
         "failover.connections", .choice(["keep", "direct", "close"]), default: "keep", isReloadable: false,

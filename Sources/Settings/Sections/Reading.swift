@@ -63,7 +63,8 @@ extension SettingKey {
         "With prefer_replica and any: whether what was written through this instance is read at the master until the replica has it")
     package static let redisScriptsDeclareKeys = SettingKey(
         "redis.scripts_declare_keys", .boolean, default: "false", isReloadable: true,
-        "With read_own_writes: whether scripts use only the keys that they are called with; otherwise a script counts as a write to all keys")
+        "Whether scripts use only the keys that they are called with; otherwise a script counts as a write to all keys, for read_own_writes and retries"
+    )
     package static let redisReadMaxLag = SettingKey(
         "redis.read_max_lag", .lag, default: "10s", isReloadable: true,
         "How far behind the master a replica may be to answer reads: a time such as 5s, or bytes such as 1mb; 0 for no limit")

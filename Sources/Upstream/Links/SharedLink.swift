@@ -623,7 +623,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         let isSecondLoss = RecoveryPolicy.isSecondLoss(isRerun: role.use?.isRerun ?? false, blockedMilliseconds: endedBlocked ? busyMilliseconds : 0)
         let all = session.ended(
             unsentBytes: unsentBytes, isRerun: isSecondLoss, now: loop.nowMilliseconds, ageMax: context.settings.failover.holdMilliseconds,
-            busyMilliseconds: busyMilliseconds)
+            busyMilliseconds: busyMilliseconds, scriptsDeclareKeys: pool.settings.redis.reading.scriptsDeclareKeys)
         assert(isIdle, "A request has got neither a reply nor a verdict")
         pool.dedicatedLinks.lost(all.reduce(0) { $0 + $1.requests.count }, isBlocked: mayBeBlocked, closedBy: closedByServer)
         if !writes.isEmpty { writes.lost(.shared) }

@@ -14,6 +14,7 @@ public struct LoopService {
         self.sessionRules = sessionRules
         sessionRules.hasRoomForLinks = { [unowned pool] in pool.links.allowOptionalLink(as: $0) }
         sessionRules.hasRoomForCopies = { [unowned pool] in pool.context.memory.isPlentiful }
+        sessionRules.scriptsDeclareKeys = { [unowned pool] in pool.settings.redis.reading.scriptsDeclareKeys }
         sessionRules.leadsToMaster = { [unowned pool] in pool.context.replicationTargets.leadsToMaster($0, of: pool) }
         hotKeys = pool.caches.all.first { $0.keys == cache }
         self.chosenName = chosenName

@@ -8,10 +8,11 @@ public final class SubscriberLink {
     /// Receives each whole reply with its meaning. The bytes are valid during the call only.
     public var received: (LinkState.Event, Span<UInt8>) -> Void = { _, _ in }
     var lost: () -> Void = {}
-    /// Called when commands cannot wait any longer for its subscriptions to be restored.
+    /// Called when commands cannot wait any longer for its subscriptions to be restored, or its new server sends no key events.
     public var missedMessages: () -> Void = {}
     /// Nobody waits for a link that the server has never accepted.
     private var hasSubscribed = false
+    private var keyEventCheck: KeyEventCheck?
     private var ticket: AwaitedSubscribers.Ticket?
     /// Each next link needs this login, even if the client has logged in anew meanwhile.
     private let user: (logins: ClientLogins, identity: Int)
@@ -20,9 +21,17 @@ public final class SubscriberLink {
         user = (pool.context.logins, session.identity)
         user.logins.clientChanged(from: 0, to: user.identity)
         link = PersistentLink(pool, pool.context, state: session)
-        link.greeting = { [unowned self] in state.takeRequests() }
+        link.greeting = { [unowned self] in
+            // Behind routes or a cluster, the router's own listeners ask.
+            keyEventCheck = hasSubscribed && link.pool.serverGroup == nil ? KeyEventCheck(state.topics) : nil
+            return (keyEventCheck == nil ? [] : KeyEventCheck.question) + state.takeRequests()
+        }
         link.received = { [weak self] reply in
             guard let self else { return }
+            if let check = keyEventCheck.take() {
+                _ = check.read(reply)
+                return check.areEventsOff ? missedMessages() : ()
+            }
             let event = state.received(reply)
             if event != .message { flush() }
             if case .subscribed = event { hasSubscribed = true }
@@ -68,6 +77,7 @@ public final class SubscriberLink {
         link.stop()
         state = LinkState()
         hasSubscribed = false
+        keyEventCheck = nil
         ticket = nil
     }
 }

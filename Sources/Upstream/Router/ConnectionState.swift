@@ -40,6 +40,7 @@ final class ConnectionState {
 
     /// Nil unless the client tracks keys.
     var activeTracking: RoutedTracking? { tracking.isOn ? tracking : nil }
+    var isSubscribed: Bool { subscriptions.isActive }
     var isListening: Bool { subscriptions.isActive || monitor.isOn || silence != .none }
     var holdsUpRequests: Bool { unfinished != nil || subscriptions.awaitsConfirmation }
     var needsRetry: Bool { unfinished != nil || tracking.needsRetry }

@@ -101,6 +101,7 @@ public final class Router: MasterWaiter {
         return state
     }
 
+    public var isSubscribed: Bool { connection?.isSubscribed ?? false }
     /// Whether it takes more requests. If not, some are unanswered.
     public var hasRoom: Bool {
         postponed.isEmpty && !isHeldUp && session.waitingBytes <= pool.settings.redis.linkBufferBytes && session.waitingCount < Self.waitingMax

@@ -362,6 +362,14 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
 
     func recovery(ofPool pool: Int?) -> RecoveryPolicy { router.group.recovery(ofPool: pool) }
+
+    func isAbandoned(_ request: [UInt8], afterMilliseconds waited: Int) -> Bool {
+        guard let patience = router.receiver?.patienceMilliseconds else { return false }
+        return waited >= patience && context.kinds.isPromptWrite(request.span)
+    }
+
+    func requestsInFlight(at node: ClusterMap.Node) -> [UInt8] { index(of: node).map { entries[$0].link.session.ledger.requests(of: owner) } ?? [] }
+
     func isServing(_ node: ClusterMap.Node) -> Bool { server(node)?.isServing == true }
     var awaitsSlowReader: Bool { !router.awaitsAbsentMaster && busyLinks.contains { $0.isReady && !$0.isReading } }
     var awaitsCopies: Bool { !router.awaitsAbsentMaster && entries.contains { $0.link.pool.waiters.copies.holdsUp(router) } }

@@ -9,6 +9,8 @@ public protocol RouterClient: AnyObject {
     var replyTaking: ReplyTaking { get }
     /// Whether it has closed its connection, and waits only for what is in flight.
     var hasEnded: Bool { get }
+    /// How long its writes wait for a master, if that is less than the hold.
+    var patienceMilliseconds: Int? { get }
     /// Returns whether held requests must wait until it is known that the client is still there; see ``DepartureCheck``.
     func mayHaveLeftUnseen() -> Bool
     /// Receives bytes of replies, in order. `count` replies end in them, and the last one may be incomplete.
@@ -32,6 +34,7 @@ public protocol RouterClient: AnyObject {
 }
 
 extension RouterClient {
+    public var patienceMilliseconds: Int? { nil }
     public func disconnectionInPlaceOfError(awaitsData: Bool) -> CloseReason? { nil }
     public func receivesLargeReply() {}
     public func mayHaveLeftUnseen() -> Bool { false }

@@ -1,0 +1,34 @@
+import Forwarding
+
+/// Keeps the ``HeldWrites`` of a client whose library gives up before the hold ends.
+struct ImpatientCaller {
+    private let client: RESPConnection
+    private let state: SlowPathState
+    private let patience: Int
+    private var now: Int { client.context.loop.nowMilliseconds }
+
+    /// Returns nil for all other clients.
+    init?(_ client: RESPConnection) {
+        guard let patience = client.patienceMilliseconds, let state = client.slowPath else { return nil }
+        self.client = client
+        self.state = state
+        self.patience = patience
+    }
+
+    func arrived(_ byteCount: Int) { state.heldWrites.arrived(byteCount, now: now, patience: patience) }
+    func lackedMaster() { state.heldWrites.lackedMaster() }
+
+    func returned(_ requests: [ReturnedRequest]) {
+        state.heldWrites.returned(requests, sentAt: now - client.silentMilliseconds, client.context.kinds)
+    }
+
+    /// Returns how many bytes of the input must be refused now, behind all returned requests; nil if nothing must, or can be.
+    func abandonedBytes() -> Int? {
+        let isNextToAnswer: Bool = client.refusal == nil && client.session.awaitedCount == 0 && client.session.isAtRequest
+        guard isNextToAnswer, !client.usesOwnLink, client.hasPendingRequests else { return nil }
+        let hasReturned: Bool = client.hasReturnedRequests
+        return state.input.withSpan {
+            state.heldWrites.abandonedBytes(of: $0, hasReturned: hasReturned, now: now, patience: patience, client.context.kinds)
+        }
+    }
+}
