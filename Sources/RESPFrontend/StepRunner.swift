@@ -47,6 +47,7 @@ struct StepRunner {
             let next = client.session.nextSingle(
                 bytes.bindMemory(to: UInt8.self).span, from: start, pool.binding(of: client.owner), isPermitted: true)
             return carryOut(next, bytes, from: start)
+        case .checkScan(let request, let end): return carryOut(checkScan(request, end: end), bytes, from: start)
         case .needLink(let end?) where asksForIDAtReplicas: return (end, commands.tellNumber())
         case .needLink(let end?) where client.session.unsharedKind == .select && client.isRefusing:
             defer { selectWasRefused(hasMore: end < bytes.count) }
@@ -79,6 +80,17 @@ struct StepRunner {
             client.close(reason, with: reply)
             return (bytes.count, .done)
         }
+    }
+
+    /// Returns the step for a scan on the client's own link.
+    private func checkScan(_ request: [UInt8], end: Int) -> SessionStep {
+        guard let issuer = pool.issuer(forPinned: client.owner, client.session.state, mayWait: !client.isRefusing) else {
+            client.waitForLink()
+            return .wait
+        }
+        client.stopWaitingIfRestored()
+        let checked: [UInt8]? = pool.unreadScan(request, of: client.owner, to: issuer)
+        return client.session.scanWasChecked(checked, end: end, pool.binding(of: client.owner))
     }
 
     private func reset(thenAnswer reply: [UInt8]) -> StepResult {

@@ -219,7 +219,9 @@ import Testing
         var session = session()
         #expect(session.next(request("SCAN 0")) == .translate(.cursor, nil, end: request("SCAN 0").count))
         session.runs("CLIENT IMPORT-SOURCE ON")
-        #expect(session.next(request("SCAN 0")) == .forward(end: request("SCAN 0").count))
+        let scan = request("SCAN 0")
+        #expect(session.next(scan) == .checkScan(scan, end: scan.count))
+        #expect(session.scanWasChecked(scan, end: scan.count, .oneServer) == .forwardRewritten(scan, end: scan.count))
     }
 
     @Test("WAIT covers everything that the client has written, on either link")

@@ -105,8 +105,8 @@ struct ClientRun: Equatable {
         for end in arrivals {
             steps: while true {
                 let rest = Array(input[start..<end])
-                switch session.next(rest.span, from: 0) {
-                case .route, .routeBeginning, .routePiece, .fail:
+                switch session.nextChecked(rest.span) {
+                case .route, .routeBeginning, .routePiece, .fail, .checkScan:
                     preconditionFailure("There is one master, and no link is lost")
                 case .needInput: break steps
                 case .wait:
@@ -197,4 +197,13 @@ func run(
     }
     #expect(ClientRun(session(), input, arrivals: 0...input.count) == expected, "byte by byte", sourceLocation: sourceLocation)
     return expected
+}
+
+extension ClientSession {
+    /// Returns the next step as if no cursor were another server's.
+    mutating func nextChecked(_ bytes: Span<UInt8>) -> SessionStep {
+        let step = next(bytes, from: 0)
+        guard case .checkScan(let request, let end) = step else { return step }
+        return scanWasChecked(request, end: end, .oneServer)
+    }
 }

@@ -49,8 +49,8 @@ struct LinkWorld: ~Copyable {
 
     /// Carries out one step. Returns the number of bytes handled, or nil if the client is gone.
     private mutating func step(_ bytes: [UInt8]) -> Int? {
-        switch session.next(bytes.span, from: 0) {
-        case .route, .routeBeginning, .routePiece, .fail: preconditionFailure("There is one master, and no link is lost")
+        switch session.nextChecked(bytes.span) {
+        case .route, .routeBeginning, .routePiece, .fail, .checkScan: preconditionFailure("There is one master, and no link is lost")
         case .needInput, .wait: return 0
         case .skip(let end), .describeCluster(_, let end): return end
         case .share(let end, let count, _):

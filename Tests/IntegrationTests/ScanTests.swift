@@ -1,3 +1,4 @@
+import Foundation
 import LocalCluster
 import RESP
 import Testing
@@ -57,7 +58,7 @@ extension RealServers {
             try client.send("GET", "before")
             #expect(try client.reply() == .ok)
             let cursor = try page(client.reply()).cursor
-            #expect(try #require(UInt64(cursor)) > 1 << 37)
+            #expect(try cursor == page(direct.command("SCAN", "0", "COUNT", "1")).cursor)
             #expect(try client.reply() == .bulk("1"))
             #expect(try client.reply() == .array([.bulk("0"), .array([])]))
             #expect(try client.reply() == .error("ERR invalid cursor"))
@@ -74,6 +75,72 @@ extension RealServers {
             #expect(try client.command("SELECT", "99") == .error("ERR DB index is out of range"))
         }
 
+        /// Starts Mastergate in front of `redis`, perhaps with a second pool that gets none of the test's keys.
+        private func proxy(before redis: RedisServer, other: RedisServer?) throws -> MastergateProcess {
+            guard let other else { return try redis.mastergate() }
+            let text = """
+                pools: {main: {servers: "127.0.0.1:\(redis.port)"}, other: {servers: "127.0.0.1:\(other.port)"}}
+                routes: [{prefix: "other:", pool: other}, {pool: main}]
+
+                """
+            try redis.folder.write(text, to: "routes.yaml")
+            let proxy = try MastergateProcess(executable: Program.path, ["--config", "\(redis.folder.path)/routes.yaml"], in: redis.folder)
+            try proxy.awaitReady()
+            return proxy
+        }
+
+        @Test("cursors are Redis's own, and a scan can go on in a transaction or at another instance", arguments: [false, true])
+        func ownCursors(hasRoutes: Bool) throws {
+            let redis = try RedisServer()
+            let other = hasRoutes ? try RedisServer() : nil
+            let proxies = [try proxy(before: redis, other: other), try proxy(before: redis, other: other)]
+            let (first, second, direct) = (try proxies[0].resp(), try proxies[1].resp(), try redis.client())
+            try fill(direct)
+            for scan in Self.scans.dropFirst(hasRoutes ? 1 : 0) {
+                var cursor = "0"
+                for turn in 0..<6 {
+                    let request = (scan + [cursor]).map { Array($0.utf8) }
+                    let expected = try direct.command(request)
+                    if turn % 3 == 1 {
+                        #expect(try first.command("MULTI") == .ok)
+                        try first.command(request)
+                        #expect(try first.command("EXEC") == .array([expected]))
+                    } else {
+                        #expect(try (turn % 3 == 0 ? first : second).command(request) == expected)
+                    }
+                    cursor = try page(expected).cursor
+                }
+            }
+            withExtendedLifetime((proxies, other)) {}
+        }
+
+        @Test("a cursor outlasts its links but not a restart of Redis, for a user without INFO too", arguments: [false, true], [false, true])
+        func restart(hasRoutes: Bool, mayCallInfo: Bool) throws {
+            let redis = try RedisServer()
+            let other = hasRoutes ? try RedisServer() : nil
+            let addUser = { (server: RedisServer) in
+                _ = try server.client().command("ACL", "SETUSER", "app", "on", ">secret", "~*", "+@all", mayCallInfo ? "+info" : "-info")
+            }
+            for server in [redis, other].compactMap(\.self) { try addUser(server) }
+            let proxy = try proxy(before: redis, other: other)
+            let client = try proxy.resp()
+            try fill(redis.client())
+            #expect(try client.command("AUTH", "app", "secret") == .ok)
+            func next(after cursors: [String]) throws -> [ReplyValue] {
+                try zip(Self.scans, cursors).map { try client.command(($0 + [$1]).map { Array($0.utf8) }) }
+            }
+            var cursors = try next(after: Self.scans.map { _ in "0" }).map { try page($0).cursor }
+            try redis.client().command("CLIENT", "KILL", "TYPE", "normal")
+            cursors = try next(after: cursors).map { try page($0).cursor }
+            // The user must be there before Mastergate logs in again.
+            proxy.process.signal(SIGSTOP)
+            let again = try redis.restart()
+            try addUser(redis)
+            proxy.process.signal(SIGCONT)
+            #expect(try next(after: cursors) == Self.scans.map { _ in Self.stale })
+            withExtendedLifetime((again, other)) {}
+        }
+
         /// Clients that are subscribed or in a transaction run their scans on their own link, where nothing may come between.
         @Test("clients with their own link get an error for an old cursor too") func clientsWithTheirOwnLinkGetAnErrorForAnOldCursorToo() throws {
             let cluster = try LocalCluster.started { $0.sentinelCount = 1 }
@@ -87,19 +154,12 @@ extension RealServers {
             _ = try listener.command("HELLO", "3")
             try listener.send("SUBSCRIBE", "news")
             _ = try listener.reply()
-            let unmarked = try page(listener.command("SCAN", "0", "COUNT", "20")).cursor
-            #expect(try #require(UInt64(unmarked)) < 1 << 37)
-            #expect(try page(listener.command("SCAN", unmarked, "COUNT", "20")).cursor != unmarked)
-            let marked = try page(plain.command("SCAN", "0", "COUNT", "20")).cursor
+            let listened = try page(listener.command("SCAN", "0", "COUNT", "20")).cursor
+            let unread = try page(listener.command("SCAN", listened, "COUNT", "20")).cursor
+            let first = try page(plain.command("SCAN", "0", "COUNT", "200")).cursor
             #expect(try watcher.command("WATCH", "w") == .ok)
-            #expect(try page(watcher.command("SCAN", marked, "COUNT", "20")).cursor != marked)
-            guard case .error(let text) = try listener.command("SCAN", marked) else { return #expect(Bool(false)) }
-            #expect(text.contains("start again at 0"))
-            #expect(try plain.command("MULTI") == .ok)
-            guard case .error = try plain.command("SCAN", marked) else { return #expect(Bool(false)) }
-            guard case .error(let aborted) = try plain.command("EXEC") else { return #expect(Bool(false)) }
-            #expect(aborted.hasPrefix("EXECABORT"))
-            #expect(try plain.command("GET", "k1") == .bulk("v"))
+            let watched = try page(watcher.command("SCAN", first, "COUNT", "200")).cursor
+            let queued = try page(plain.command("SSCAN", "s", "0", "COUNT", "20")).cursor
             // Pipelined scans and other commands are answered in order.
             for index in 0..<20 {
                 try watcher.send("SCAN", "0", "COUNT", "5")
@@ -112,8 +172,13 @@ extension RealServers {
             let old = cluster.servers[0]
             try cluster.killMaster()
             _ = try cluster.awaitSwitch(from: old.port)
-            #expect(try watcher.command("SCAN", marked) == Self.stale)
-            guard case .error = try listener.command("SCAN", unmarked) else { return #expect(Bool(false), "a cursor of the former master") }
+            #expect(try watcher.command("SCAN", watched) == Self.stale)
+            #expect(try listener.command("SCAN", unread) == Self.stale)
+            #expect(try plain.command("MULTI") == .ok)
+            guard case .error(let text) = try plain.command("SSCAN", "s", queued) else { return #expect(Bool(false)) }
+            #expect(text.contains("cursor of the former master"))
+            guard case .error(let aborted) = try plain.command("EXEC") else { return #expect(Bool(false)) }
+            #expect(aborted.hasPrefix("EXECABORT"))
             let anew = try page(listener.command("SCAN", "0", "COUNT", "20")).cursor
             #expect(try page(listener.command("SCAN", anew, "COUNT", "20")).cursor != anew)
         }

@@ -8,7 +8,7 @@ extension RealServers {
     @Suite("Upstash's dialect") struct UpstashDialect {
         private let fields = ["Authorization": "Bearer tok", "Content-Type": "application/json"]
 
-        @Test("SCAN WITHTYPE finds every key with its type, and its cursors are marked with their server")
+        @Test("SCAN WITHTYPE finds every key with its type, and its cursors are Redis's own")
         func withType() throws {
             let redis = try RedisServer()
             let proxy = try redis.mastergate(["--http-token", "tok"])
@@ -28,7 +28,7 @@ extension RealServers {
                 cursor = try #require(result.first as? String)
                 let pairs = try #require(result.last as? [String])
                 for place in stride(from: 0, to: pairs.count, by: 2) { found.insert("\(pairs[place]) \(pairs[place + 1])") }
-                if cursor != "0" { #expect(try #require(UInt64(cursor)) > 1 << 37) }
+                if cursor != "0" { #expect(try #require(UInt64(cursor)) < 1 << 31) }
                 pages += 1
             } while cursor != "0" && pages < 1000
             #expect(found == expected)

@@ -217,11 +217,15 @@ struct PinnedRequests {
         let needsLink = mayQueueNext || record.standing.isSubscribed || record.standing.tracking != nil
         let isScan = translation == .cursor
         // What a scan finds can depend on what the client has set on its link, such as Valkey's CLIENT IMPORT-SOURCE.
-        let scansLink = isScan && record.link.tie != .none && !ScanCursor.isMarked(bytes)
+        let scansLink = isScan && record.link.tie != .none
         guard needsLink || scansLink else { return .translate(translation, request.encoded, end: end) }
-        guard isScan else { return nil }
-        session.hasLostScans = session.hasLostScans && ScanCursor.continuesScan(bytes)
-        return ScanCursor.isMarked(bytes) || session.hasLostScans ? refuse(.cursor, end: end) : nil
+        return isScan ? .checkScan([UInt8](bytes), end: end) : nil
+    }
+
+    /// - Parameter request: nil if the cursor is another server's.
+    func step(forCheckedScan request: [UInt8]?, end: Int) -> SessionStep {
+        guard let request else { return refuse(.staleCursor, end: end) }
+        return send(request, as: .scan, end: end)
     }
 
     /// Begins to send a large request in pieces. Returns false if it must wait.

@@ -35,7 +35,6 @@ public struct LostLink {
         guard let pin = session.pin else { return Recovery() }
         defer { session.unpinned() }
         try checkSurvival(pin, session.rules)
-        session.hasLostScans = true
         let record = pin.record
         var recovery = Recovery()
         var sent = record.link.sent.all(unsentBytes: unsentBytes)

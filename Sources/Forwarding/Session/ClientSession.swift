@@ -10,7 +10,7 @@ import RESP
 /// the proxy waits for the replies before it. Where the ``Binding`` fans out, nobody is pinned: the client's router keeps what an own link would.
 public struct ClientSession: ~Copyable {
     private enum Flag: UInt8 {
-        case isAuthenticated, keepsLink, hasLostScans, hasRestartedRequest, needsLinkForLogin, isRerunning, isOverdue, writesWait
+        case isAuthenticated, keepsLink, hasRestartedRequest, needsLinkForLogin, isRerunning, isOverdue, writesWait
     }
 
     // Every idle client has these, so they are ordered to leave no gaps.
@@ -108,6 +108,14 @@ public struct ClientSession: ~Copyable {
             }
             return step(for: request, bytes.extracting(start..<end), end: end, binding, isPermitted: isPermitted)
         }
+    }
+
+    /// Returns the step that follows ``SessionStep/checkScan(_:end:)``.
+    ///
+    /// - Parameter request: what is to be sent; nil if the cursor is another server's.
+    public mutating func scanWasChecked(_ request: [UInt8]?, end: Int, _ binding: Binding) -> SessionStep {
+        guard let pin else { return .wait }
+        return PinnedRequests(pin.record, of: self, binding).step(forCheckedScan: request, end: end)
     }
 
     private mutating func step(for request: ClientRequest, _ bytes: Span<UInt8>, end: Int, _ binding: Binding, isPermitted: Bool) -> SessionStep {
@@ -350,12 +358,6 @@ public struct ClientSession: ~Copyable {
     public var keepsLink: Bool {
         get { flags[.keepsLink] }
         set { flags[.keepsLink] = newValue }
-    }
-
-    /// Whether the client's own link was lost since it last began a scan there: unmarked cursors may be another server's.
-    var hasLostScans: Bool {
-        get { flags[.hasLostScans] }
-        set { flags[.hasLostScans] = newValue }
     }
 
     /// Whether the large request that is arriving has lost a link before.

@@ -24,8 +24,10 @@ enum RefusedRequest: Equatable {
     case undebuggedScript
     /// Redis may read an option of CLIENT TRACKING differently than it looks.
     case unclearTracking
-    /// A cursor that may be another server's (``ScanCursor``), in a transaction or while subscribed: it cannot be checked there.
-    case cursor
+    /// A cursor with a mark (``ScanCursor``) in a transaction, whose replies are not translated.
+    case markedCursor
+    /// A cursor of another server (``OpenScans``), on the client's own link.
+    case staleCursor
 
     /// Returns why `request` must not be sent; nil if it may be.
     static func refusal(_ request: ClientRequest, _ knownLinkIDs: KnownLinkIDs, expectsDebugger: Bool) -> RefusedRequest? {
@@ -92,7 +94,8 @@ enum RefusedRequest: Equatable {
         case .redirect: "The client ID you want redirect to does not exist, or is not that of a client that has asked for it here by CLIENT ID"
         case .forkingDebugger: "SCRIPT DEBUG YES forks Redis, and what the fork writes reaches others; use SYNC, or connect to Redis itself"
         case .undebuggedScript: "SCRIPT DEBUG YES was refused, so this script would really write; debug at Redis itself, or send SCRIPT DEBUG NO"
-        case .cursor: "this cursor cannot be used in a transaction, nor while the client is sent messages; start again at 0"
+        case .markedCursor: "this cursor cannot be used in a transaction; start again at 0"
+        case .staleCursor: "cursor of the former master; start again at 0"
         case .unclearTracking: "an option of CLIENT TRACKING holds a byte that no option has"
         }
     }

@@ -43,6 +43,9 @@ public enum SessionStep: Equatable {
     case waitForReplicas([UInt8], isQueued: Bool, end: Int)
     /// Send this XREAD over the client's own link behind the questions about its ``StreamEnds``; nothing else is in flight.
     case readNewEntries([UInt8], end: Int)
+    /// Check the cursor of this scan, which must go over the client's own link, and pass the result to
+    /// ``ClientSession/scanWasChecked(_:end:_:)``.
+    case checkScan([UInt8], end: Int)
     /// The client chose this database. It holds once Redis has accepted it. A router may have requests in flight.
     case select(Int, end: Int)
     /// The client chose this protocol version, and perhaps a name. They hold once Redis has accepted them.

@@ -73,7 +73,7 @@ struct SharedRequests {
             return session.afterReplies(.needLink(end: end))
         }
         if request.kind == .scan, binding.held.contains(.transaction), ScanCursor.isMarked(bytes) {
-            return session.afterReplies(.answer(RefusedRequest.cursor.reply, end: end))
+            return session.afterReplies(.answer(RefusedRequest.markedCursor.reply, end: end))
         }
         return .route(request.encoded, end: end)
     }

@@ -1,10 +1,12 @@
 import Bytes
 import RESP
 
-/// The cursors of SCAN, HSCAN, SSCAN and ZSCAN as clients get them: with a mark of the server that issued them.
+/// The cursors of SCAN, HSCAN, SSCAN and ZSCAN.
 ///
 /// Each server hashes with its own seed, so a cursor is meaningless to another one: a scan that continued there would silently
-/// miss keys. The mark is in the bits above the cursor, below 2^53, so that all languages can represent the number.
+/// miss keys. At a single master, clients get Redis's own cursors, and ``OpenScans`` knows who has issued them. In a cluster or across
+/// several pools, a cursor has a mark of its servers. That is in the bits above the cursor, below 2^53, so that all languages can
+/// represent the number.
 ///
 ///     bit 52 … 37  the mark         bit 36 … 0  the server's cursor
 /// Source: https://redis.io/docs/latest/commands/scan/
@@ -22,10 +24,13 @@ public enum ScanCursor {
 
     /// Returns the mark of the server with this run id.
     public static func mark(of name: some Sequence<UInt8>) -> Mark {
-        var hash: UInt64 = 0xCBF2_9CE4_8422_2325
-        for byte in name { hash = (hash ^ UInt64(byte)) &* 0x0000_0100_0000_01B3 }
+        let hash: UInt64 = hash(of: name)
         let folded = UInt16(truncatingIfNeeded: hash ^ (hash >> 16) ^ (hash >> 32) ^ (hash >> 48))
         return max(1, folded)
+    }
+
+    private static func hash(of name: some Sequence<UInt8>) -> UInt64 {
+        name.reduce(0xCBF2_9CE4_8422_2325) { ($0 ^ UInt64($1)) &* 0x0000_0100_0000_01B3 }
     }
 
     /// Returns the mark of the server that sent this reply to `INFO server`; nil if it contains no run id.
@@ -46,44 +51,66 @@ public enum ScanCursor {
         case stale(restarted: [UInt8])
     }
 
-    /// Returns how to send `request`, an array of bulk strings, to the server with `mark`.
-    public static func verdict(on request: Span<UInt8>, mark: Mark) -> Verdict {
-        var reader = ReplyReader()
-        guard case .array(let count)? = reader.next(in: request), count > 1, case .bulkString(let name)? = reader.next(in: request) else {
-            return .asItIs
-        }
-        // HSCAN, SSCAN and ZSCAN have a key before the cursor; a script that scans has its text and the number of its keys, 0.
-        if !ASCII.equalsIgnoringCase(request.extracting(name), "SCAN") { _ = reader.next(in: request) }
-        if ASCII.equalsIgnoringCase(request.extracting(name), "EVAL") { _ = reader.next(in: request) }
-        guard case .bulkString(let place)? = reader.next(in: request), let given = number(request.extracting(place)), given > cursorMax,
-            given <= markedMax
-        else { return .asItIs }
-        let isOurs = Mark(truncatingIfNeeded: given >> cursorBits) == mark
-        let cursor = Array("\(isOurs ? given & cursorMax : 0)".utf8)
-        // The cursor's length is before it, for example `$16\r\n`.
-        var lengthStart = place.lowerBound - 3
-        while lengthStart > 0, request[lengthStart] != UInt8(ascii: "$") { lengthStart -= 1 }
-        var output: [UInt8] = []
-        output.append(request, in: 0..<lengthStart)
-        output += Array("$\(cursor.count)\r\n".utf8) + cursor
-        output.append(request, in: place.upperBound..<request.count)
-        return isOurs ? .rewritten(output) : .stale(restarted: output)
+    /// Where a scan stands, as its request says.
+    public struct Position {
+        /// A hash of the scanned key; 0 for a scan of all keys.
+        public let subject: UInt64
+        /// The cursor without its mark.
+        public let cursor: UInt64
+        fileprivate let mark: Mark
+        /// Where the cursor is in the request.
+        fileprivate let place: Range<Int>
+
+        public var isMarked: Bool { mark != unmarked }
     }
 
-    /// Returns the cursor in `request`, an array of bulk strings, and its place; nil if there is none, or it is not a number.
-    private static func cursor(in request: Span<UInt8>) -> (place: Range<Int>, number: UInt64)? {
+    /// Reads `request`, an array of bulk strings; returns nil if it has no cursor, or that is not a number.
+    public static func position(in request: Span<UInt8>) -> Position? {
         var reader = ReplyReader()
         guard case .array(let count)? = reader.next(in: request), count > 1, case .bulkString(let name)? = reader.next(in: request) else {
             return nil
         }
-        // HSCAN, SSCAN and ZSCAN have a key before the cursor.
-        if !ASCII.equalsIgnoringCase(request.extracting(name), "SCAN") { _ = reader.next(in: request) }
+        var subject: UInt64 = 0
+        if ASCII.equalsIgnoringCase(request.extracting(name), "EVAL") {
+            // A script that scans has its text and the number of its keys, 0, before the cursor.
+            _ = reader.next(in: request)
+            _ = reader.next(in: request)
+        } else if !ASCII.equalsIgnoringCase(request.extracting(name), "SCAN") {
+            guard case .bulkString(let key)? = reader.next(in: request) else { return nil }
+            subject = hash(of: [UInt8](request.extracting(key)))
+        }
         guard case .bulkString(let place)? = reader.next(in: request), let given = number(request.extracting(place)) else { return nil }
-        return (place, given)
+        guard given <= markedMax else { return Position(subject: subject, cursor: given, mark: unmarked, place: place) }
+        return Position(subject: subject, cursor: given & cursorMax, mark: Mark(truncatingIfNeeded: given >> cursorBits), place: place)
+    }
+
+    /// Returns how to send `request`, an array of bulk strings, to the server with `mark`.
+    public static func verdict(on request: Span<UInt8>, mark: Mark) -> Verdict {
+        guard let position = position(in: request), position.isMarked else { return .asItIs }
+        guard position.mark == mark else { return .stale(restarted: replacing(position, in: request, by: 0)) }
+        return .rewritten(replacing(position, in: request, by: position.cursor))
+    }
+
+    private static func replacing(_ position: Position, in request: Span<UInt8>, by number: UInt64) -> [UInt8] {
+        let cursor: [UInt8] = Array("\(number)".utf8)
+        // The cursor's length is before it, for example `$16\r\n`.
+        var lengthStart = position.place.lowerBound - 3
+        while lengthStart > 0, request[lengthStart] != UInt8(ascii: "$") { lengthStart -= 1 }
+        var output: [UInt8] = []
+        output.append(request, in: 0..<lengthStart)
+        output += Array("$\(cursor.count)\r\n".utf8) + cursor
+        output.append(request, in: position.place.upperBound..<request.count)
+        return output
+    }
+
+    /// Returns `request`, a scan as an array of bulk strings, with the cursor 0.
+    public static func fromStart(_ request: Span<UInt8>) -> [UInt8] {
+        guard let position = position(in: request) else { return [UInt8](request) }
+        return replacing(position, in: request, by: 0)
     }
 
     /// Returns whether `request`, an array of bulk strings, continues a scan.
-    public static func continuesScan(_ request: Span<UInt8>) -> Bool { cursor(in: request).map { $0.number > 0 } ?? false }
+    public static func continuesScan(_ request: Span<UInt8>) -> Bool { position(in: request).map { $0.cursor > 0 || $0.isMarked } ?? false }
 
     /// Returns the request that begins the scan again; nil unless `request`, an array of bulk strings, continues one of a key.
     public static func restarted(_ request: Span<UInt8>) -> [UInt8]? {
@@ -97,15 +124,19 @@ public enum ScanCursor {
     }
 
     /// Returns whether the cursor in `request`, an array of bulk strings, has a mark.
-    public static func isMarked(_ request: Span<UInt8>) -> Bool { verdict(on: request, mark: 0) != .asItIs }
+    public static func isMarked(_ request: Span<UInt8>) -> Bool { position(in: request)?.isMarked ?? false }
 
     /// The error for a cursor of another server.
     public static let staleReply = Array("-ERR cursor of the former master; start again at 0\r\n".utf8)
 
     /// Marks the cursor in a reply that begins with `bytes`.
     ///
-    /// - Parameter isStale: whether another server than that of `mark` may have answered. The scan must not seem to end then.
-    public static func marked(_ bytes: Span<UInt8>, _ mark: Mark, isStale: Bool = false) -> ReplyTranslation.Outcome {
+    /// - Parameters:
+    ///   - isStale: whether another server than that of `mark` may have answered. The scan must not seem to end then.
+    ///   - choose: gets the server's cursor once it has come, and returns the one to mark.
+    public static func marked(_ bytes: Span<UInt8>, _ mark: Mark, isStale: Bool = false, choose: (UInt64) -> UInt64 = { $0 })
+        -> ReplyTranslation.Outcome
+    {
         // *2\r\n$2\r\n17\r\n…
         let start: StaticString = "*2\r\n$"
         for index in 0..<min(start.utf8CodeUnitCount, bytes.count) where bytes[index] != start.utf8Start[index] { return .asItIs }
@@ -116,7 +147,9 @@ public enum ScanCursor {
         else { return .asItIs }
         let end = lineEnd + 1 + Int(length)
         guard bytes.count >= end else { return .incomplete }
-        guard let cursor = number(bytes.extracting((lineEnd + 1)..<end)), cursor > 0 || isStale, cursor <= cursorMax else { return .asItIs }
+        guard let cursor = number(bytes.extracting((lineEnd + 1)..<end)).map(choose), cursor > 0 || isStale, cursor <= cursorMax else {
+            return .asItIs
+        }
         let text = Array("\(UInt64(mark) << cursorBits | cursor)".utf8)
         return .replaced(count: end, by: Array("*2\r\n$\(text.count)\r\n".utf8) + text)
     }

@@ -160,7 +160,9 @@ public struct Dispatcher {
     public mutating func linkForScan(at pool: UpstreamPool, for client: Client) -> Answer {
         if let group = pool.serverGroup { return router(of: group, for: client) }
         switch sharedLink(at: pool, for: client) {
-        case .ready(let link), .full(let link): return link.knowsServer() ? .ready(link) : client.inFlight > 0 ? .awaitsReplies : .awaitsLink
+        case .ready(let link), .full(let link):
+            guard link.knowsIssuer(slot: Int(client.owner.slot)) else { return client.inFlight > 0 ? .awaitsReplies : .awaitsLink }
+            return .ready(link)
         case .exhausted: return dedicatedLink(DedicatedUse(translation: .cursor), at: pool, for: client)
         case let answer: return answer
         }
@@ -183,6 +185,7 @@ public struct Dispatcher {
             link = pool.dedicatedLinks.link(use, carrying: client.state)
         }
         guard let link, link.isReady else { return .awaitsLink }
+        if use.translation == .cursor, !link.knowsIssuer(slot: Int(client.owner.slot)) { return .awaitsLink }
         return .ready(link)
     }
 

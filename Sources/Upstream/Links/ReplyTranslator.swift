@@ -5,39 +5,47 @@ final class ReplyTranslator {
     private let translation: ReplyTranslation
     private let pool: UpstreamPool
     /// Returns the mark of the servers' cursors as it is now.
-    private let mark: () -> ScanCursor.Mark?
+    var mark: () -> ScanCursor.Mark = { ScanCursor.unmarked }
     /// The mark of the cursor with which the scan continues; nil if it begins.
     private var continuedMark: ScanCursor.Mark?
     /// Whether the server for a first page is chosen when the request comes, so that its cursor means nothing under a later mark.
     var choosesServerAtOnce = false
-    /// Another mark of the same server. A router knows a server by its address, and a link by its id, and a reload can change between them.
-    var alias: ScanCursor.Mark?
+    /// Nil unless the pool remembers who has issued the scan's cursors.
+    var scan: FollowedScan?
+    /// Whether ``scan`` learns of the reply too.
+    var followsReply: Bool = true
     /// The first bytes of the reply, until there are enough.
     private var head: [UInt8] = []
     /// Whether the rest of the reply passes as it is.
     private(set) var isDone = false
 
-    init(_ translation: ReplyTranslation, _ pool: UpstreamPool, mark: @escaping () -> ScanCursor.Mark?) {
-        (self.translation, self.pool, self.mark) = (translation, pool, mark)
+    init(_ translation: ReplyTranslation, _ pool: UpstreamPool) {
+        self.translation = translation
+        self.pool = pool
     }
 
     /// Returns what is sent; nil if the cursor is another server's, and scans are not to be restarted.
     func request(_ request: [UInt8]) -> [UInt8]? {
         guard translation == .cursor else { return request }
-        guard let mark = mark() else { return nil }
+        let mark: ScanCursor.Mark = mark()
         if choosesServerAtOnce { continuedMark = mark }
-        var verdict = ScanCursor.verdict(on: request.span, mark: mark)
-        if case .stale = verdict, let alias { verdict = ScanCursor.verdict(on: request.span, mark: alias) }
-        switch verdict {
+        guard scan?.isStale() != true else { return restarted(ScanCursor.fromStart(request.span)) }
+        switch ScanCursor.verdict(on: request.span, mark: mark) {
         case .asItIs: return request
         case .rewritten(let rewritten):
             continuedMark = mark
             return rewritten
-        case .stale(let restarted):
-            guard pool.context.settings.failover.restartsScans else { return nil }
-            pool.counters.scansRestarted += 1
-            return restarted
+        case .stale(let fromStart): return restarted(fromStart)
         }
+    }
+
+    private func restarted(_ fromStart: [UInt8]) -> [UInt8]? {
+        guard pool.context.settings.failover.restartsScans else { return nil }
+        pool.counters.scansRestarted += 1
+        scan?.restart()
+        // A scan across pools begins again at the first one, which need not be the server of this page.
+        followsReply = followsReply && mark() == ScanCursor.unmarked
+        return fromStart
     }
 
     /// Takes the next bytes of the reply. Returns what the client gets of all so far; nil while more are needed.
@@ -60,7 +68,9 @@ final class ReplyTranslator {
     private func outcome(_ head: Span<UInt8>) -> ReplyTranslation.Outcome {
         switch translation {
         case .cursor:
-            return ScanCursor.marked(head, continuedMark ?? mark() ?? ScanCursor.unmarked, isStale: continuedMark.map { $0 != mark() } ?? false)
+            let followed: FollowedScan? = followsReply ? scan : nil
+            let isStale: Bool = continuedMark.map { $0 != mark() } ?? false
+            return ScanCursor.marked(head, continuedMark ?? mark(), isStale: isStale) { followed?.answered(with: $0) ?? $0 }
         case .information, .readyCheck:
             let (counts, presentsCluster) = (pool.settings.redis.countsClientsInInfo, pool.context.settings.listen.presentsCluster)
             guard counts || presentsCluster || translation == .readyCheck else { return .asItIs }

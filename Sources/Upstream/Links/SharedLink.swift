@@ -261,13 +261,28 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         return false
     }
 
+    /// Returns who issues the cursors of one scan; nil if the server has not told.
+    func takeIssuer() -> OpenScans.Issuer? {
+        guard let mark = link?.takeServerMark(), mark != ScanCursor.unmarked else { return nil }
+        return OpenScans.Issuer(address: pool.lastAddress, process: mark)
+    }
+
+    /// Returns whether all is known that can be about who issues its cursors. If not, waiting clients are notified afterwards.
+    func knowsIssuer(slot: Int) -> Bool {
+        guard knowsServer() else { return false }
+        let needsOwnUser: Bool = link?.serverMark == ScanCursor.unmarked && state.identity != 0
+        return !needsOwnUser || pool.issuer(slot: slot) != nil
+    }
+
     /// Sends a request whose reply is translated. Returns false without sending if its cursor is another server's. The link must be ready.
     ///
     /// - Parameter written: the request as the client sent it.
     public func submitTranslated(_ request: [UInt8], by translation: ReplyTranslation, written: [UInt8], for owner: RequestLedger.Owner) -> Bool {
-        let mark = translation == .cursor ? link?.takeServerMark() : nil
-        let translator = ReplyTranslator(translation, pool) { mark }
-        if mark != nil { translator.alias = ScanCursor.mark(of: pool.lastAddress.utf8) }
+        let translator = ReplyTranslator(translation, pool)
+        if translation == .cursor, let position = ScanCursor.position(in: request.span) {
+            let toldToOwnUser = { [pool, state] in state.identity == 0 ? nil : pool.issuer(slot: Int(owner.slot)) }
+            translator.scan = FollowedScan(position, of: owner, at: pool, to: takeIssuer() ?? toldToOwnUser() ?? pool.unidentifiedIssuer)
+        }
         guard let sent = translator.request(request) else { return false }
         translations.expect(translator, savedBytes: max(0, written.count - sent.count), after: session.ledger.count)
         submit(sent, written: written, for: owner)

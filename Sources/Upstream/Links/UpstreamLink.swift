@@ -57,7 +57,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     public var mayOweReplies = false
     /// The link's id at the server; nil if unknown.
     public var serverID: Int? { session.clientID }
-    /// The server's mark in cursors; nil if the server was not identified yet.
+    /// The mark of the server's run id, which tells whose cursors it issues; nil if the server was not identified yet.
     private(set) var serverMark: ScanCursor.Mark?
     /// Whether the server was too busy to tell, so that the next scan asks again.
     private var isMarkProvisional = false
@@ -258,7 +258,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         startSettleDeadline("the server")
     }
 
-    /// Reads which server this is. If the user may not know, cursors get no mark.
+    /// Reads which server this is. If the user may not know, there is no mark.
     private func readIdentification(_ bytes: UnsafeRawBufferPointer) {
         identification?.append(bytes)
         do {

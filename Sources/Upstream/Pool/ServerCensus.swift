@@ -1,3 +1,4 @@
+import Forwarding
 import Synchronization
 
 /// Counts the clients of one master, the links to it, and the clients that run MONITOR there. All loops share it.
@@ -13,6 +14,7 @@ public final class ServerCensus: Sendable {
     private let offset = Atomic<UInt64>(0)
     private let restoringLoops = Atomic<Int>(0)
     private let masterChangesSeen = Atomic<Int>(0)
+    private let scans = Mutex<OpenScans>(OpenScans())
     /// The watch has one connection to ask the master for its role.
     fileprivate static let watchLinks = 1
 
@@ -48,6 +50,9 @@ public final class ServerCensus: Sendable {
     /// A replication offset that the watch has seen at the master; 0 if no restarted master would be replaced.
     var knownOffset: UInt64 { offset.load(ordering: .relaxed) }
     public func masterReached(_ next: UInt64) { offset.store(next, ordering: .relaxed) }
+
+    /// Lends the unfinished scans of this pool's clients. A scan may go on at any loop.
+    func withScans<Result: Sendable>(_ body: (inout OpenScans) -> Result) -> Result { scans.withLock { body(&$0) } }
 
     /// Whether any loop has ``AwaitedSubscribers`` at this master.
     var isAnyLoopRestoring: Bool { restoringLoops.load(ordering: .acquiring) > 0 }

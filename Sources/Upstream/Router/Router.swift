@@ -307,7 +307,7 @@ public final class Router: MasterWaiter {
     }
 
     @inline(never) private func delaysScan(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
-        !pool.isOverdue(since: busySince) && ScanMarks(group, bytes, request).areAwaited(by: bytes, links.state, slot: Int(links.owner.slot))
+        !pool.isOverdue(since: busySince) && ScanMarks(group, bytes, request).areAwaited(links.state, slot: Int(links.owner.slot))
     }
 
     @inline(never) private func runUnusual(_ bytes: Span<UInt8>, _ request: Request, _ translation: ReplyTranslation?, _ options: inout SubmitOptions)
@@ -342,15 +342,24 @@ public final class Router: MasterWaiter {
         }
         // A server does not keep the script of an EVAL whose number of keys is wrong.
         if kind == .eval, CommandKeys.all(of: bytes) != nil { group.scripts.evaluates([UInt8](bytes.extracting(request.frame.second))) }
+        if kind == .scan, session.isInTransaction { return queueScan(bytes, request, &options) }
         guard let translation, !session.isInTransaction else { return send(bytes, request, &options) }
-        let marks = ScanMarks(group, bytes, request)
-        let translator = ReplyTranslator(translation, pool) { marks.present }
-        translator.choosesServerAtOnce = marks.key == nil && group.map.hasClusters
-        if translation == .cursor { translator.alias = marks.withoutRouter(for: bytes, links.state, slot: Int(links.owner.slot)) }
+        let translator: ReplyTranslator =
+            translation == .cursor
+            ? ScanMarks(group, bytes, request).translator(for: client ?? links.owner, links.state, slot: Int(links.owner.slot))
+            : ReplyTranslator(translation, pool)
         guard let sent = translator.request([UInt8](bytes)), let other = Request(in: sent.span, context.kinds) else {
             return session.answer(ScanCursor.staleReply)
         }
         output.translateLast(by: translator)
+        send(sent.span, other, &options)
+    }
+
+    private func queueScan(_ bytes: Span<UInt8>, _ request: Request, _ options: inout SubmitOptions) {
+        let marks: ScanMarks = ScanMarks(group, bytes, request)
+        guard let sent = marks.queued([UInt8](bytes), for: client ?? links.owner, links.state, slot: Int(links.owner.slot)),
+            let other = Request(in: sent.span, context.kinds)
+        else { return session.refuse(ScanCursor.staleReply, afterMilliseconds: 0) }
         send(sent.span, other, &options)
     }
 
