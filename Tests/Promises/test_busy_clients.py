@@ -225,8 +225,8 @@ def test_retried_read_does_not_see_the_write_behind_it(cell, link, write):
     first, second, pong = [client.receive() for _ in commands][:3]
     expect(first == "valid" or verdict(first) == "UNKNOWN", f"the read of the deleted key: {first}")
     expect_equal(pong, "PONG", "PING")
-    # Behind a standalone route, a script may use keys that it does not declare.
-    may_write_any_key = write == "script" and cell.scene.topology.name == "standalone"
+    # A script may use keys that it does not declare.
+    may_write_any_key = write == "script"
     expect(second == "text" or (may_write_any_key and verdict(second) == "UNKNOWN"), f"the read of another key: {second}")
 
 

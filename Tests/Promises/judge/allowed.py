@@ -191,6 +191,7 @@ ALLOWED = [
         "closed",
         history=r"(TRACKING|NO-\w+) ON.*AUTH limited",
     ),
+    Inherent("A login as another user disconnects a subscriber", COLLECTING, "", "closed", history=r"(?<!UN)SUBSCRIBE .*AUTH"),
     Inherent("`SPUBLISH` cannot share a transaction with keys", ("hash_tag", "standalone"), "in MULTI", "-CROSSSLOT", history="MULTI.*; SPUBLISH"),
     Inherent(
         "`SCAN`, `DBSIZE` and scripts without keys need the right to all keys of the tag",
