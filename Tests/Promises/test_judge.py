@@ -10,10 +10,11 @@ judge/allowed.py lists the exceptions. These variables change a run:
 
 import contextlib
 import os
+import re
 
 from clients import RESP, RESP2, RESP3
 from judge import crossings, sequences
-from judge.allowed import ALLOWED, Allowance, Fault, Loss
+from judge.allowed import ALLOWED, SUBSCRIBER_LOGS_IN, Allowance, Fault, Loss
 from judge.court import Court
 from judge.disturbances import SETTINGS, Disturbances
 from judge.disturbed_trial import DisturbedTrial
@@ -76,6 +77,9 @@ def judge_disturbed(cell, settings):
         # The first cell needs enough to meet a fault that takes three kinds of state.
         count = SEEDS * (15 if topology.name == "sentinels" and not settings else 6)
         drawn = [crossings.generate(f"{topology.name} {number}", plot, topology.name) for number in range(FIRST, FIRST + count)]
+        if topology.name in SUBSCRIBER_LOGS_IN.topologies:
+            # A disturbed comparison cannot go on behind a closed connection.
+            drawn = [crossing for crossing in drawn if not re.search(SUBSCRIBER_LOGS_IN.history, "; ".join(crossing.sequence))]
     with contextlib.closing(Court(cell, SETTINGS | settings)) as court:
         trial = DisturbedTrial(court, Disturbances(court), plot, allowances_for(topology, "steps"), entries_for(topology, Loss))
         trial.judge(drawn)

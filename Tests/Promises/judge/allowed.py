@@ -115,6 +115,8 @@ ANOTHER_ERROR = "A command that Redis would refuse anyway can get another error"
 ABORTED = "With a single master, the remaining commands of an open transaction get `QUEUED`, and `EXEC` gets `-EXECABORT`."
 AS_IN_A_FAILOVER = "If Mastergate loses a client's connection to Redis, its `WATCH`, open transaction and tracked keys fare as in a [failover]"
 
+SUBSCRIBER_LOGS_IN = Inherent("A login as another user disconnects a subscriber", COLLECTING, "", "closed", history=r"(?<!UN)SUBSCRIBE .*AUTH")
+
 ALLOWED = [
     Inherent("`RENAME`, `MSETNX` and the like need all keys in one pool and slot", (*POOLS, "cluster"), rf"(RENAME|MSETNX) {TWO_SHARDS}", "-CROSS"),
     Inherent("`SUNION` and the like need all keys in one pool", POOLS, f"SUNION {TWO_SHARDS}", "-CROSSROUTE"),
@@ -191,7 +193,7 @@ ALLOWED = [
         "closed",
         history=r"(TRACKING|NO-\w+) ON.*AUTH limited",
     ),
-    Inherent("A login as another user disconnects a subscriber", COLLECTING, "", "closed", history=r"(?<!UN)SUBSCRIBE .*AUTH"),
+    SUBSCRIBER_LOGS_IN,
     Inherent("`SPUBLISH` cannot share a transaction with keys", ("hash_tag", "standalone"), "in MULTI", "-CROSSSLOT", history="MULTI.*; SPUBLISH"),
     Inherent(
         "`SCAN`, `DBSIZE` and scripts without keys need the right to all keys of the tag",
