@@ -198,12 +198,3 @@ func run(
     #expect(ClientRun(session(), input, arrivals: 0...input.count) == expected, "byte by byte", sourceLocation: sourceLocation)
     return expected
 }
-
-extension ClientSession {
-    /// Returns the next step as if no cursor were another server's.
-    mutating func nextChecked(_ bytes: Span<UInt8>) -> SessionStep {
-        let step = next(bytes, from: 0)
-        guard case .checkScan(let request, let end) = step else { return step }
-        return scanWasChecked(request, end: end, .oneServer)
-    }
-}

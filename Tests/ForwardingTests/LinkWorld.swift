@@ -198,3 +198,12 @@ extension ModelLink {
         return link
     }
 }
+
+extension ClientSession {
+    /// Returns the next step as if no cursor were another server's.
+    mutating func nextChecked(_ bytes: Span<UInt8>) -> SessionStep {
+        let step = next(bytes, from: 0)
+        guard case .checkScan(let request, let end) = step else { return step }
+        return scanWasChecked(request, end: end, .oneServer)
+    }
+}
