@@ -38,7 +38,7 @@ struct BatchRunner {
     /// Sends a transaction, with nothing else of the client in flight.
     private func runTransaction(_ batch: GatewayBatch) -> Bool {
         guard client.inFlight.isEmpty else { return false }
-        guard client.dispatcher.ending != .gaveUp else { return commands.drop(batch.answer.presentation, count: batch.commandCount) }
+        guard !client.dispatcher.departure.hasGivenUp else { return commands.drop(batch.answer.presentation, count: batch.commandCount) }
         var (shown, identity) = (batch.answer.presentation, 0)
         if let isDone = commands.waitOrRefusal(for: shown, &identity) { return isDone }
         let (seen, (requests, count)) = (commands.seen(as: identity, database: batch.database), batch.transaction)

@@ -37,7 +37,7 @@ struct CommandRunner {
 
     /// Does the same without a copy of the command, which is large. The command stays as it is.
     @inline(__always) func run(inPlace command: inout GatewayCommand) -> Bool {
-        guard client.dispatcher.ending != .gaveUp else { return drop(command.presentation) }
+        guard !client.dispatcher.departure.hasGivenUp else { return drop(command.presentation) }
         guard client.unfinished?.isOverdue == true else { return start(&command, context) }
         return logging(command.arguments) { start(&command, context) }
     }
@@ -306,13 +306,13 @@ struct CommandRunner {
     @inline(never) func drop(_ shown: borrowing ReplyPresentation, count: Int = 1) -> Bool {
         guard client.inFlight.isEmpty else { return false }
         stopWaiting()
-        context.noteDropped(shown.isPreface ? 0 : count, client.dropReason)
+        context.noteDropped(shown.isPreface ? 0 : count, client.dispatcher.departure.dropReason)
         client.responder.respond(.dropped, copy shown)
         return true
     }
 
     private func waitForLink(_ shown: borrowing ReplyPresentation) -> Bool {
-        guard client.dispatcher.ending != .gaveUp else { return drop(shown) }
+        guard !client.dispatcher.departure.hasGivenUp else { return drop(shown) }
         guard client.unfinished?.isOverdue == true else {
             client.dispatcher.wait(for: .link, at: pool, client)
             return false

@@ -24,13 +24,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     private enum Flag: UInt8 {
         /// The client has a socket, but its version of HTTP is not known yet.
         case mayBeHTTP2
-        case isCarried, hasEnded, hasLeft, isDraining, isPumping
-        /// The socket has failed, and the connection stays only until the rest of a pipeline has run.
-        case isOrphan
-        /// The client has given up its link and its router, and stays only for the errors of its commands.
-        case hasLeftServers
-        /// The same, because its next reply has not come.
-        case hasWaitedInVain
+        case isCarried, hasLeft, isDraining, isPumping
     }
 
     let http: HTTPLoopState
@@ -82,10 +76,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// Nil unless it serves a stream of HTTP/2.
     var http2: HTTP2Stream? { flags[.isCarried] ? socket?.carrier as? HTTP2Stream : nil }
     /// Whether the client has closed its side.
-    var hasEnded: Bool { flags[.hasEnded] }
-    var hasLeftServers: Bool { flags[.hasLeftServers] }
-    /// Why the commands of a client that has given up are dropped.
-    var dropReason: CloseReason { flags[.hasWaitedInVain] ? .halfClosed : .leftInHold }
+    var hasEnded: Bool { dispatcher.departure.hasEnded }
     var stream: HTTPStream? { unfinished?.stream }
     var webSocket: WebSocketSession? { unfinished?.webSocket }
     var sender: CommandRunner { CommandRunner(client: self) }
@@ -202,7 +193,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     func streamReachedEnd(_ socket: StreamSocket) {
-        flags[.hasEnded] = true
+        dispatcher.departure.inputEnded()
         pump()
     }
 
@@ -216,11 +207,15 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
         if case .connectFailed(let error) = reason { context.handshakeFailed(.http, error) }
-        flags[.isOrphan] = hasEnded && !flags[.hasLeft] && !flags[.isCarried] && waiting.hasUnfinishedWrites
+        // Unlike a Redis client, one of HTTP cancels its requests by a reset.
+        let isCancelled: Bool = !hasEnded || flags[.isCarried]
+        guard !isCancelled, !flags[.hasLeft], waiting.hasUnfinishedWrites else {
+            close(CloseReason(reason))
+            return leaveLoop()
+        }
+        dispatcher.departure.socketFailedBeforeWrites(wasReset: false)
         // The socket has dropped its output by then.
-        guard !flags[.isOrphan] else { return context.loop.atTurnEnd { [self] in streamDrained(socket) } }
-        close(CloseReason(reason))
-        leaveLoop()
+        context.loop.atTurnEnd { [self] in streamDrained(socket) }
     }
 
     private func leaveLoop() {
@@ -290,7 +285,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     @inline(__always) private func startRequests() {
-        guard dispatcher.ending != .doubted else { return }
+        guard !dispatcher.departure.isDoubted else { return }
         var served: Int
         repeat {
             // The rules are read once, unless a request names another service.
@@ -551,10 +546,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func masterMayBeReachable() { pump() }
     func masterWasLost() { waiting.review() }
 
-    @inline(__always) func mayHaveLeftUnseen() -> Bool {
-        guard let unfinished, unfinished.departureCheck != nil else { return false }
-        return waiting.checksDeparture(unfinished)
-    }
+    @inline(__always) func mayHaveLeftUnseen() -> Bool { dispatcher.departure.isChecked && waiting.checksDeparture() }
 
     func giveUpWaiting(now: Int) {
         waiting.review()
@@ -621,13 +613,12 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     ///
     /// - Parameter returned: the verdicts on the commands in flight, if their link has given some.
     func dropCommands(_ reason: CloseReason, returned: [ReturnedRequest]? = nil) {
-        guard socket != nil, !exchange(&flags[.hasLeftServers], with: true) else { return }
-        flags[.hasWaitedInVain] = reason == .halfClosed
+        guard socket != nil, !dispatcher.departure.hasLeftServers else { return }
         let verdicts: [ReturnedRequest] = returned ?? verdictsInFlight
-        dispatcher.inputEnded(as: .gaveUp, of: owner, at: pool)
+        dispatcher.noteDeparture(of: owner, in: context) { $0.leftServers(for: reason) }
         sender.dropLink(closingRouter: true)
         dispatcher.stopWaiting(at: pool, self)
-        unfinished?.departureCheck = nil
+        dispatcher.endDepartureCheck(of: owner, in: context)
         noteActivity()
         if !verdicts.isEmpty {
             ReturnedCommands.takeBack(verdicts, of: self, database: 0, isRedirection: false)
@@ -644,12 +635,14 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         guard let socket else { return }
         let hasAsked = webSocket?.answerClose(on: socket) ?? false
         let isUsualEnd: Bool = [.clientClosed, .requested, .networkError].contains(given)
-        let reason: CloseReason = hasLeftServers && isUsualEnd ? dropReason : hasAsked && given == .clientClosed ? .requested : given
+        let departure: Departure = dispatcher.departure
+        let wishedReason: CloseReason = hasAsked && given == .clientClosed ? .requested : given
+        let reason: CloseReason = departure.hasLeftServers && isUsualEnd ? departure.dropReason : wishedReason
         if !isAllAnswered {
             context.noteDropped(verdictsInFlight.count { $0 == .notExecuted } + (unfinished?.unsentCount ?? 0), reason)
         }
         ClientClosing(reason, manner).close(self, socket, release: releaseAll)
-        if flags[.isOrphan] { context.loop.atTurnEnd { [self] in leaveLoop() } }
+        if departure.isOrphan { context.loop.atTurnEnd { [self] in leaveLoop() } }
     }
 
     /// Closes after the last response, which is complete.
@@ -678,7 +671,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     func linkGaveUpWaiting(_ link: SharedLink) { close(.outputLimit) }
-    func writeWasDropped() { dispatcher.inputEnded(as: .gaveUp, of: owner, at: pool) }
+    func writeWasDropped() { dispatcher.noteDeparture(of: owner, in: context) { $0.requestWasDropped() } }
 
     private func releaseAll() {
         http.meter.forget(owner)
@@ -688,6 +681,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             context.accounts.close(self, owner)
         }
         flags[.hasLeft] = true
+        dispatcher.endDepartureCheck(of: owner, in: context)
         sender.dropLink(closingRouter: true)
         sender.stopWaiting()
         unfinished?.end()

@@ -8,19 +8,18 @@ import WebSocket
 struct HTTPWaitReview {
     let client: HTTPConnection
     private var context: LoopContext { client.context }
+    private var departure: Departure { client.dispatcher.departure }
 
     var wait: ClientWait {
         guard client.stream == nil else { return .listening }
-        let isStopped: Bool = client.dispatcher.ending.stopsRequests && !client.hasLeftServers
+        let isStopped: Bool = departure.stopsRequests && !departure.hasLeftServers
         let readsLater = isStopped || !client.hasRoom || client.unfinished.map { $0.isPostponed || $0.memorySince != nil } ?? false
         let hasUnreadRequests = client.inputCount > 0 && readsLater || client.webSocket?.hasWaitingMessages ?? false
         let hasBacklog = client.hasBacklog || hasUnreadRequests || client.webSocket?.isChangingSubscriptions ?? false
         var facts = client.dispatcher.facts(
             of: client.owner, at: client.pool, inFlight: client.inFlight.count, hasBacklog: hasBacklog, silentMilliseconds: client.silentMilliseconds)
-        // The end has stood behind the requests that were held.
-        facts.isHeld = facts.isHeld || client.hasEnded && client.unfinished?.departureCheck != nil
         // The errors for dropped commands wait only until the client reads.
-        facts.isHeld = facts.isHeld && !client.hasLeftServers
+        facts.isHeld = facts.isHeld && !departure.hasLeftServers
         facts.isBlocked = client.isBlocked
         facts.hasUnanswered = hasBacklog || !client.inFlight.isEmpty
         facts.isListening = client.webSocket != nil
@@ -33,9 +32,9 @@ struct HTTPWaitReview {
         let idleLimit = context.settings.http.idleTimeoutMilliseconds
         // A stream never reads its input, so an end behind that input counts at once.
         let isInputOver = client.hasEnded || client.stream != nil && socket.hasPeerLeftUnread
-        var peer = ClientWait.Peer(socket, hasEnded: isInputOver, silentMilliseconds: silence, router: context.routers[client.owner])
+        var peer = ClientWait.Peer(socket, hasEnded: isInputOver, silentMilliseconds: silence, at: client.pool, router: context.routers[client.owner])
         peer.isIdleTimeOver = idleLimit > 0 && silence > idleLimit
-        if peer.input != .open || client.dispatcher.ending == .doubted, reviewEnding(peer, socket) {
+        if peer.input != .open || departure.isDoubted, reviewEnding(peer, socket) {
             client.noteActivity()
             return client.pumpLater()
         }
@@ -43,20 +42,19 @@ struct HTTPWaitReview {
         case .goOn: break
         case .halfCloseLink: client.dispatcher.halfCloseBlockedLink(of: client.owner, at: client.pool)
         case .close(.idleTimeout) where client.isInBody && !peer.hasUnsentOutput: client.refuseBegunRequest(.requestTimeout, .idleTimeout)
-        case .close(let reason) where reason.needsErrors && !client.hasLeftServers && !peer.isReplyWithheld: client.dropCommands(reason)
+        case .close(let reason) where reason.needsErrors && !departure.hasLeftServers && !peer.isReplyWithheld: client.dropCommands(reason)
         case .close(let reason): client.close(reason)
         }
     }
 
     /// Returns whether the client has just shown that it still reads, so that its requests can go on.
     private func reviewEnding(_ peer: ClientWait.Peer, _ socket: StreamSocket) -> Bool {
-        let former: ClientWait.Ending = client.dispatcher.ending
         // A browser's kernel still takes bytes after a close frame, although the page gets none of them.
-        let ending: ClientWait.Ending = former.reviewed(
-            peer, socket, at: client.pool, wait, mayStillRead: client.webSocket == nil,
+        let (next, action) = client.dispatcher.reviewedDeparture(
+            peer, socket, wait, mayStillRead: client.webSocket == nil,
             isReplyDue: client.dispatcher.isReplyDue(to: client.owner, in: context, inFlight: client.inFlight.count))
-        client.dispatcher.inputEnded(as: ending, of: client.owner, at: client.pool)
-        return former == .doubted && ending == .awaitsReplies
+        client.dispatcher.noteDeparture(of: client.owner, in: context) { $0 = next }
+        return action == .resume
     }
 
     /// While something is waiting, some more input is read, so that the client's end is noticed.
@@ -64,7 +62,7 @@ struct HTTPWaitReview {
         let work = client.unfinished
         guard work?.memorySince == nil else { return false }
         let isLasting = work?.stream != nil || work?.webSocket != nil || client.isBlocked
-        guard isLasting || client.dispatcher.wait == .link || work?.departureCheck != nil else {
+        guard isLasting || client.dispatcher.wait == .link || departure.isChecked else {
             return client.inputCount < MemoryBounds.smallBytes || client.hasRoom
         }
         return client.inputCount <= inputBytesMax
@@ -79,7 +77,7 @@ struct HTTPWaitReview {
 
     var inputBytesMax: Int {
         guard !context.memory.isShort else { return MemoryBounds.smallBytes }
-        return max(client.pool.settings.redis.linkBufferBytes, client.unfinished?.departureCheck?.inputBytesMax ?? 0)
+        return max(client.pool.settings.redis.linkBufferBytes, client.dispatcher.checkedInputBytesMax(of: client.owner, in: context))
     }
 
     /// Ends a draining connection that awaits nothing. Returns whether it has.
@@ -103,11 +101,14 @@ struct HTTPWaitReview {
         // A close frame can stand in input that has been read, but not parsed.
         let mayHideEnd = !socket.isReadingWanted || client.webSocket != nil && client.inputCount > 0
         if mayHideEnd, !client.hasEnded, client.http2 == nil, wait.lacksMaster {
-            client.begunWork.departureCheck = DepartureCheck()
+            client.dispatcher.beginDepartureCheck(of: client.owner, in: context)
         }
         if !client.inFlight.isEmpty {
             client.resumeReplies()
             client.dispatcher.giveUpOverdueLinks(of: client.owner, at: client.pool, now: now)
+        }
+        if departure.isChecked || client.unfinished?.memorySince != nil {
+            client.pump()
         }
         if let work = client.unfinished {
             sweep(work, now: now)
@@ -116,9 +117,6 @@ struct HTTPWaitReview {
     }
 
     private func sweep(_ work: UnfinishedWork, now: Int) {
-        if work.memorySince != nil || work.departureCheck != nil {
-            client.pump()
-        }
         work.webSocket?.sweep(now: now)
         work.stream?.sweep(now: now)
         // The rest of a head cannot arrive while nothing is read.
@@ -135,12 +133,12 @@ struct HTTPWaitReview {
     }
 
     /// Goes on with the client's ``DepartureCheck``. Returns whether its requests must wait for that. Without a master nothing can run anyway.
-    func checksDeparture(_ work: UnfinishedWork) -> Bool {
+    func checksDeparture() -> Bool {
         guard let socket = client.socket, !client.hasEnded else { return true }
-        guard let check = work.departureCheck, !wait.lacksMaster, !work.isOverdue else { return false }
-        work.departureCheck = check.continued(
-            inputBytes: client.inputCount + (work.webSocket?.messageBytes ?? 0), socket, now: context.loop.nowMilliseconds)
-        return work.departureCheck != nil
+        guard !wait.lacksMaster, client.unfinished?.isOverdue != true else { return false }
+        let inputBytes: Int = client.inputCount + (client.webSocket?.messageBytes ?? 0)
+        client.dispatcher.continueDepartureCheck(of: client.owner, in: context, inputBytes: inputBytes, socket)
+        return departure.isChecked
     }
 
     /// Whether a client whose connection has failed has sent a pipeline with writes that Redis does not have yet.

@@ -34,7 +34,7 @@ final class ReturnedCommands: RetryingClient {
         let returned = work.returned ?? ReturnedCommands(client)
         work.returned = returned
         returned.commands.putFirst(lost.map { ($0.0, database) })
-        returned.queue.add(lost.map(\.1), countingAt: isRedirection || client.dispatcher.ending == .gaveUp ? nil : client.pool)
+        returned.queue.add(lost.map(\.1), countingAt: isRedirection || client.dispatcher.departure.hasGivenUp ? nil : client.pool)
         client.pump()
     }
 
@@ -72,7 +72,7 @@ final class ReturnedCommands: RetryingClient {
 
     func answerReturned(with failure: RequestFailure, awaitsData: Bool) {
         let shown: ReplyPresentation = commands.removeFirst().shown
-        guard failure == .unknown || client.dispatcher.ending != .gaveUp else {
+        guard failure == .unknown || !client.dispatcher.departure.hasGivenUp else {
             _ = client.sender.drop(shown)
             return
         }

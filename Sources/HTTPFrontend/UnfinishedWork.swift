@@ -46,8 +46,6 @@ final class UnfinishedWork {
     var backlog = FirstInFirstOut<Step>()
     /// Whether they have waited so long for a link that they are refused during the current call.
     var isOverdue = false
-    /// Nil unless reading was paused while the client was held.
-    var departureCheck: DepartureCheck?
     /// Unprocessed input.
     var input = ByteBuffer()
     var replies: ReplyAssembly?
@@ -92,7 +90,7 @@ final class UnfinishedWork {
     /// Whether nothing is left.
     var isEmpty: Bool {
         input.isEmpty && headStartedAt == nil && !hasBacklog && replies?.isEmpty != false && memorySince == nil && !isPostponed && stream == nil
-            && webSocket == nil && departureCheck == nil
+            && webSocket == nil
     }
 
     /// Drops everything that refers to the client.

@@ -25,9 +25,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     private enum Flag: UInt8 {
-        case knowsNumber, hasAskedInformation, hasEnded, hasLeft, awaitsOwnLink
-        /// The socket has failed, and the connection stays only until the client's last writes have run.
-        case isOrphan
+        case knowsNumber, hasAskedInformation, hasLeft, awaitsOwnLink
         /// Requests are being read further up in the stack, and a callee has asked that reader to begin again.
         case isProcessing, isDueAgain
     }
@@ -73,7 +71,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     /// The client's socket; nil once its service has ended.
     var socket: StreamSocket? { flags[.hasLeft] ? nil : connection }
     /// Whether the client has closed its side.
-    var hasEnded: Bool { flags[.hasEnded] }
+    var hasEnded: Bool { dispatcher.departure.hasEnded }
     var number: ClientNumber { ClientNumber(loop: context.index, owner) }
     /// Nil before one master, and while a client behind several needs none.
     var router: Router? { pool.context.routers[owner] }
@@ -112,7 +110,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var silentMilliseconds: Int { lastActivity.milliseconds(until: context.loop.nowMilliseconds) }
     var loggedOutMilliseconds: Int { (slowPath?.loggedOutAt.map(ShortStamp.init) ?? connectedAt).milliseconds(until: context.loop.nowMilliseconds) }
     /// Bytes of input that have not been handled yet.
-    private var pendingBytes: Int { slowPath?.input.count ?? 0 }
+    var pendingBytes: Int { slowPath?.input.count ?? 0 }
     var hasReturnedRequests: Bool { slowPath?.retries?.isEmpty == false }
     var hasPendingRequests: Bool { pendingBytes > 0 || hasReturnedRequests }
     private var isBlocking: Bool { session.isBlocking || router?.isBlocking == true }
@@ -167,7 +165,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     func streamReachedEnd(_ socket: StreamSocket) {
-        flags[.hasEnded] = true
+        dispatcher.departure.inputEnded()
         closeWhenSettled()
     }
 
@@ -190,13 +188,12 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
         if case .connectFailed(let error) = reason { context.handshakeFailed(.resp, error) }
-        let hadEnded = exchange(&flags[.hasEnded], with: true)
         guard !flags[.hasLeft], waiting.hasUnfinishedWrites else {
+            dispatcher.departure.inputEnded()
             close(CloseReason(reason))
             return leaveLoop()
         }
-        flags[.isOrphan] = true
-        begunSlowPath.hasAborted = !hadEnded && CloseReason(reason) == .networkError
+        dispatcher.departure.socketFailedBeforeWrites(wasReset: CloseReason(reason) == .networkError)
         closeWhenSettled()
         // The socket has dropped its output by then.
         context.loop.atTurnEnd { [self] in resumeReplies() }
@@ -249,7 +246,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         let waiting = pendingBytes
         let isFull =
             waiting > pool.settings.redis.linkBufferBytes
-            && waiting > max(IncompleteRequests.inputBytesMin(for: session), slowPath?.departureCheck?.inputBytesMax ?? 0)
+            && waiting > max(IncompleteRequests.inputBytesMin(for: session), dispatcher.checkedInputBytesMax(of: owner, in: context))
             || (own?.unsentBytes ?? 0) > pool.settings.redis.linkBufferBytes
         let waitsForMemory = waiting > MemoryBounds.smallBytes && context.memory.isShort
         slowPath?.waitsForMemory = waitsForMemory
@@ -257,7 +254,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         guard isFull || waitsForMemory || socket.unsentBytes > context.outputLimitBytes else { return socket.resumeReading() }
         socket.pauseReading()
         if self.waiting.wait.lacksMaster {
-            begunSlowPath.departureCheck = DepartureCheck()
+            dispatcher.beginDepartureCheck(of: owner, in: context)
         }
         if takesReplies {
             resumeReplies()
@@ -379,7 +376,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         }
         while offset < bytes.count, socket != nil, slowPath?.isKilled != true {
             // Requests may have returned from a link meanwhile, and those come first.
-            if flags[.isDueAgain] || dispatcher.ending.stopsRequests { return offset }
+            if flags[.isDueAgain] || dispatcher.departure.stopsRequests { return offset }
             if !access.isKnown, !checkAccess() { return offset }
             if session.isPinned ? awaitsOwnLink(before: span.extracting(droppingFirst: offset)) : session.isMidRequest && router?.takesPiece == false
             {
@@ -556,7 +553,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         // Nothing runs again for a client that has left.
         guard hasEnded, !requests.isEmpty else { return runAgain(requests, after: server) }
         begunSlowPath.begunRetries.add(requests, countingAt: nil)
-        dispatcher.inputEnded(as: .gaveUp, of: owner, at: pool)
+        writeWasDropped()
         closeWhenSettled()
     }
 
@@ -628,10 +625,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func masterWasLost() { closeWhenSettled() }
     func searchEnded() { proceed() }
 
-    func mayHaveLeftUnseen() -> Bool {
-        guard let slowPath, slowPath.departureCheck != nil else { return false }
-        return waiting.checksDeparture(slowPath)
-    }
+    func mayHaveLeftUnseen() -> Bool { dispatcher.departure.isChecked && waiting.checksDeparture() }
 
     private var needsMaster: Bool { flags[.awaitsOwnLink] || session.isPinned || session.needsRestoration }
 
@@ -691,8 +685,8 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if socket.unsentBytes > 0, takesReplies {
             resumeReplies()
         }
+        if dispatcher.departure.isChecked, !waiting.wait.lacksMaster { proceed() }
         guard let slowPath else { return }
-        if slowPath.departureCheck != nil, !waiting.wait.lacksMaster { proceed() }
         slowPath.own?.sweep(now: now)
         if session.isAuthenticated {
             slowPath.loggedOutAt = nil
@@ -773,7 +767,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     func linkGaveUpWaiting(_ link: SharedLink) { close(.outputLimit) }
-    func writeWasDropped() { dispatcher.inputEnded(as: .gaveUp, of: owner, at: pool) }
+    func writeWasDropped() { dispatcher.noteDeparture(of: owner, in: context) { $0.requestWasDropped() } }
 
     func evict() {
         let requests = dispatcher.eviction(of: owner, ownLink: own?.link, in: context)
@@ -800,7 +794,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         let farewell: Farewell? = socket.isOpen ? unanswered.map { Farewell(to: self, $0, reason, hasInputEnded: hasEnded) } : nil
         ClientClosing(reason, farewell == nil ? manner : .deferred).close(self, socket, name: session.state.name, release: releaseAll)
         farewell?.begin(on: socket)
-        if flags[.isOrphan] {
+        if dispatcher.departure.isOrphan {
             context.loop.atTurnEnd { [self] in leaveLoop() }
         }
     }
@@ -809,7 +803,8 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         context.accounts.close(self, owner)
         pool.users.clientChanged(from: heldIdentity, to: 0)
         flags[.hasLeft] = true
-        flags[.hasEnded] = true
+        dispatcher.departure.inputEnded()
+        dispatcher.endDepartureCheck(of: owner, in: context)
         dropLinks()
         slowPath?.input.removeAll()
         slowPath?.retries?.removeAll()

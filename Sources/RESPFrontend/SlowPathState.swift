@@ -24,8 +24,6 @@ final class SlowPathState {
     var selection: SelectQuestion? { didSet { oldValue?.end() } }
     /// Nil unless the client's subscriptions are being restored on its own link.
     var subscriberTicket: AwaitedSubscribers.Ticket?
-    /// Nil unless reading was paused while the client was held.
-    var departureCheck: DepartureCheck?
     /// Nil unless the client writes on while its unread replies are at their limit.
     var outputStall: OutputStall?
     /// When a RESET ended the client's login, in monotonic milliseconds; nil while it is logged in.
@@ -39,8 +37,6 @@ final class SlowPathState {
     /// Whether the client was killed, by itself or another one, so that nothing more runs for it.
     var isKilled = false
     var isDraining = false
-    /// Whether the client has reset its connection without closing it first.
-    var hasAborted = false
     /// Nil while the connection lasts.
     var closeReason: CloseReason?
 
@@ -54,7 +50,7 @@ final class SlowPathState {
     var heldBytes: Int { input.capacity + (retries?.byteCount ?? 0) + (own?.unsentBytes ?? 0) }
 
     var isOver: Bool {
-        input.isEmpty && own == nil && retries?.isOver != false && login == nil && subscriberTicket == nil && departureCheck == nil
-            && outputStall == nil && loggedOutAt == nil && !(waitsForMemory || isNameHidden || isKilled || isDraining || hasAborted)
+        input.isEmpty && own == nil && retries?.isOver != false && login == nil && subscriberTicket == nil
+            && outputStall == nil && loggedOutAt == nil && !(waitsForMemory || isNameHidden || isKilled || isDraining)
     }
 }

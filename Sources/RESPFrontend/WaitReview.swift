@@ -15,12 +15,6 @@ struct WaitReview {
             hasBacklog: hasInput, silentMilliseconds: client.silentMilliseconds)
         facts.isLoggedIn = client.session.isAuthenticated
         facts.isListening = facts.isListening || !client.session.isMatched
-        // The end has stood behind the requests that were held.
-        facts.isHeld = facts.isHeld || client.hasEnded && client.slowPath?.departureCheck != nil
-        // A reset discards what a direct client has not delivered yet, so its requests go on only while they make progress.
-        if let slowPath = client.slowPath, slowPath.hasAborted, client.silentMilliseconds > client.pool.graceMilliseconds {
-            facts.isHeld = true
-        }
         let awaitsOwnLink = hasInput && (client.session.needsRestoration || pin != nil && !(client.usesOwnLink && client.session.isBetweenReplies))
         if let pin {
             // Only time tells whether such a command has blocked, and unsent requests would be lost with the link.
@@ -79,22 +73,22 @@ struct WaitReview {
     /// Carries out what the client's wait means now.
     func review() {
         guard let socket = client.socket else { return }
-        var peer = ClientWait.Peer(socket, hasEnded: client.hasEnded, silentMilliseconds: client.silentMilliseconds, router: client.router)
+        var peer = ClientWait.Peer(
+            socket, hasEnded: client.hasEnded, silentMilliseconds: client.silentMilliseconds, at: client.pool, router: client.router)
         let idleLimit = context.settings.listen.idleTimeoutMilliseconds
         peer.isIdleTimeOver = idleLimit > 0 && peer.silentMilliseconds > idleLimit
         peer.isLoginTimeOver = !client.session.isAuthenticated && client.loggedOutMilliseconds > context.settings.client.loginTimeoutMilliseconds
-        if peer.input != .open || client.dispatcher.ending == .doubted {
-            let former: ClientWait.Ending = client.dispatcher.ending
-            let ending: ClientWait.Ending = former.reviewed(peer, socket, at: client.pool, wait, isReplyDue: isReplyDue)
-            client.dispatcher.inputEnded(as: ending, of: client.owner, at: client.pool)
-            if former == .doubted, ending == .awaitsReplies {
+        if peer.input != .open || client.dispatcher.departure.isDoubted {
+            let (departure, action) = client.dispatcher.reviewedDeparture(peer, socket, wait, isReplyDue: isReplyDue)
+            client.dispatcher.noteDeparture(of: client.owner, in: context) { $0 = departure }
+            if action == .resume {
                 client.noteActivity()
                 return client.proceed()
             }
         }
         switch ClientWait.verdict(on: peer, wait) {
         case .goOn: break
-        case .close(let reason): return client.close(client.slowPath?.hasAborted ?? false ? .networkError : reason)
+        case .close(let reason): return client.close(client.dispatcher.departure.hasAborted ? .networkError : reason)
         case .halfCloseLink where client.session.isPinned: client.own?.link?.halfClose()
         case .halfCloseLink: client.dispatcher.halfCloseBlockedLink(of: client.owner, at: client.pool)
         }
@@ -134,11 +128,11 @@ struct WaitReview {
     }
 
     /// Goes on with the client's ``DepartureCheck``. Returns whether its requests must wait for that. Without a master nothing can run anyway.
-    func checksDeparture(_ state: SlowPathState) -> Bool {
+    func checksDeparture() -> Bool {
         guard let socket = client.socket, !client.hasEnded else { return true }
-        guard let check = state.departureCheck, !wait.lacksMaster, !client.isRefusing else { return false }
-        state.departureCheck = check.continued(inputBytes: state.input.count, socket, now: context.loop.nowMilliseconds)
+        guard !wait.lacksMaster, !client.isRefusing else { return false }
+        client.dispatcher.continueDepartureCheck(of: client.owner, in: context, inputBytes: client.pendingBytes, socket)
         client.balanceReading()
-        return state.departureCheck != nil
+        return client.dispatcher.departure.isChecked
     }
 }

@@ -2,19 +2,57 @@ import Forwarding
 import Testing
 
 @Suite("What the end of a client's input means") struct ClientEndingTests {
-    @Test("a client may have given up only if it had waited when its end arrived", arguments: [(0, true), (600, true), (700, false), (2000, false)])
-    func lateNotice(endAge: Int, isDoubted: Bool) {
-        var peer = ClientWait.Peer()
-        peer.input = .ended
-        peer.silentMilliseconds = 900
-        #expect(ClientWait.ending(of: peer, graceMilliseconds: 200, endAge: endAge, .inFlight) == (isDoubted ? .doubted : .awaitsReplies))
+    struct Row {
+        var silence = 900
+        var age: Int? = 0
+        var gap = 0
+        var isPlainTCP = true
+        var wantsNoReplies = false
+        var wait = ClientWait.inFlight
+        /// What each review finds.
+        var readings = [InputEnd.Reading.awaitsAcknowledgement]
+        let stage: Departure.Stage
     }
 
-    @Test("a client that wants no replies has not given up") func silenced() {
+    static let rows = [
+        Row(stage: .doubted),
+        Row(age: 600, stage: .doubted),
+        Row(age: 700, stage: .awaitsReplies),
+        Row(silence: 200, stage: .awaitsReplies),
+        Row(wantsNoReplies: true, stage: .awaitsReplies),
+        Row(wait: .blocked, stage: .awaitsReplies),
+        Row(gap: 201, stage: .gaveUp),
+        Row(readings: [.awaitsAcknowledgement, .goesOn], stage: .awaitsReplies),
+        Row(readings: [.awaitsAcknowledgement, .over], stage: .gaveUp),
+        Row(readings: [.awaitsAcknowledgement, .unasked], stage: .gaveUp),
+        Row(readings: [.unasked], stage: .awaitsReplies),
+        Row(isPlainTCP: false, readings: [.unasked], stage: .gaveUp),
+    ]
+
+    @Test("a client has given up only if it had waited, and nothing shows that it reads", arguments: rows) func stage(row: Row) {
         var peer = ClientWait.Peer()
         peer.input = .ended
-        peer.silentMilliseconds = 900
-        peer.wantsNoReplies = true
-        #expect(ClientWait.ending(of: peer, graceMilliseconds: 200, endAge: 0, .inFlight) == .awaitsReplies)
+        peer.silentMilliseconds = row.silence
+        peer.wantsNoReplies = row.wantsNoReplies
+        var end = InputEnd()
+        end.ageMilliseconds = row.age
+        end.gapMilliseconds = row.gap
+        end.isPlainTCP = row.isPlainTCP
+        var departure = Departure()
+        for reading in row.readings {
+            end.reading = reading
+            _ = departure.reviewed(peer, row.wait, end)
+        }
+        #expect(departure.stage == row.stage)
+    }
+
+    @Test("a stage and the other facts do not disturb each other") func packing() {
+        var departure = Departure()
+        departure.socketFailedBeforeWrites(wasReset: true)
+        departure.leftServers(for: .halfClosed)
+        departure.requestWasDropped()
+        #expect(departure.hasEnded && departure.isOrphan && departure.hasAborted && !departure.isChecked)
+        #expect(departure.stopsRequests && departure.dropReason == .halfClosed)
+        #expect(MemoryLayout<Departure>.size == 1)
     }
 }

@@ -10,8 +10,8 @@ extension StreamSocket {
     /// Whether the peer has left unnoticed while reading is paused.
     public var hasPeerLeftUnread: Bool { !isReadingWanted && hasPeerLeft }
 
-    /// How long ago the kernel has got the peer's last packet; 0 if that is unknown.
-    public var millisecondsSinceLastPacket: Int { tcpInformation.map { Int($0.tcpi_last_ack_recv) } ?? 0 }
+    /// How long ago the kernel has got the peer's last packet; nil if that is unknown.
+    public var millisecondsSinceLastPacket: Int? { tcpInformation.map { Int($0.tcpi_last_ack_recv) } }
 
     /// How long after the peer's last bytes its last packet has come, such as the end of its input; 0 if that is unknown.
     public var millisecondsFromInputToLastPacket: Int { tcpInformation.map { Int($0.tcpi_last_data_recv) - Int($0.tcpi_last_ack_recv) } ?? 0 }

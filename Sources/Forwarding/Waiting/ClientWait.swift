@@ -37,6 +37,8 @@ public enum ClientWait: CaseIterable, Sendable {
         public var input: Input = .open
         /// How long the client has been given nothing, and has taken nothing. What it sends counts only while it awaits nothing.
         public var silentMilliseconds: Int = 0
+        /// ``ClientWait/graceMilliseconds``, and the usual round trips to its servers.
+        public var graceMilliseconds: Int = ClientWait.graceMilliseconds
         public var hasUnsentOutput: Bool = false
         /// Whether an injected fault keeps the next reply from it for ever.
         public var isReplyWithheld: Bool = false
@@ -46,24 +48,6 @@ public enum ClientWait: CaseIterable, Sendable {
         public var isLoginTimeOver: Bool = false
 
         public init() {}
-    }
-
-    /// What the end of a client's input means.
-    ///
-    ///     unseen ──the end comes before the client has waited──▶ awaitsReplies ──a write is dropped──┐
-    ///        └──it comes in a stall──▶ doubted ──the client still reads──▲                           ▼
-    ///                                     └──it had fallen silent, or nothing shows that it reads─▶ gaveUp
-    public enum Ending: UInt8, Sendable {
-        case unseen
-        /// The client still reads, as in `printf … | nc`. All its requests run.
-        case awaitsReplies
-        /// The client may have run into its timeout. Its unsent requests wait until a reply shows whether it still reads.
-        case doubted
-        /// The client has run into its timeout, or one of its writes was dropped. What is sent from now on could overwrite its next writes.
-        case gaveUp
-
-        /// Whether no further request may be sent.
-        @inlinable public var stopsRequests: Bool { self == .doubted || self == .gaveUp }
     }
 
     public enum Verdict: Equatable, Sendable {
@@ -97,21 +81,6 @@ public enum ClientWait: CaseIterable, Sendable {
     }
 
     public var lacksMaster: Bool { self == .held || self == .redirected }
-
-    /// A client that reads slowly, or that is blocked, has its own reasons to wait.
-    ///
-    /// - Parameters:
-    ///   - endAge: how many milliseconds ago the end has arrived, or 0 if that is unknown. A busy proxy notices the end late.
-    ///   - wait: like `endAge`, evaluated only if it matters, which is rare.
-    public static func ending(of peer: Peer, graceMilliseconds: Int, endAge: @autoclosure () -> Int, _ wait: @autoclosure () -> ClientWait) -> Ending
-    {
-        guard peer.input != .open else { return .unseen }
-        guard peer.silentMilliseconds > graceMilliseconds, !peer.hasUnsentOutput, !peer.wantsNoReplies else { return .awaitsReplies }
-        // An unread end may have arrived right after the last review.
-        let unnoticedMilliseconds: Int = max(endAge(), peer.input == .endsUnread ? reviewMilliseconds : 0)
-        guard peer.silentMilliseconds - unnoticedMilliseconds > graceMilliseconds else { return .awaitsReplies }
-        return [.inFlight, .redirected].contains(wait()) ? .doubted : .awaitsReplies
-    }
 
     /// - Parameter wait: evaluated only if it matters, which is rare.
     public static func verdict(on peer: Peer, _ wait: @autoclosure () -> ClientWait) -> Verdict {

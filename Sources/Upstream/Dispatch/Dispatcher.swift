@@ -68,7 +68,8 @@ public struct Dispatcher {
     /// For how many more calls no server's link is tried. A change of link costs a round trip, so it must be rare.
     private var detourCount: UInt8 = 0
     private var flags = Flags<Flag>()
-    public private(set) var ending = ClientWait.Ending.unseen
+    /// Its stage changes only by ``noteDeparture(of:in:_:)``.
+    public var departure: Departure = Departure()
 
     public init() {}
 
@@ -323,13 +324,6 @@ public struct Dispatcher {
         guard wait == .link else { return false }
         return (needsMaster ? pool.awaited : pool).isGivenUp
             || pool.awaited.recovery.isOverdue(afterMilliseconds: waitingSince.milliseconds(until: now))
-    }
-
-    /// Notes what the end of the client's input means.
-    public mutating func inputEnded(as ending: ClientWait.Ending, of owner: RequestLedger.Owner, at pool: UpstreamPool) {
-        assert(self.ending != .gaveUp || ending == .gaveUp, "Cannot take back that a client has given up")
-        self.ending = ending
-        pool.context.routers[owner]?.inputEnded(as: ending)
     }
 
     // MARK: Replies, and requests without one

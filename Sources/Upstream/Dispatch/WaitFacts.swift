@@ -19,7 +19,7 @@ extension Dispatcher {
             return link.heldBackBytes > 0 && !link.isHalfClosed || isPausedAtServer || awaitsReplicas
         }
         var facts = ClientWait.Facts()
-        facts.hasUnanswered = (wait != .none || ending == .doubted) && hasBacklog
+        facts.hasUnanswered = (wait != .none || departure.isDoubted) && hasBacklog
         if hasBacklog {
             let server = pool.awaited
             let isLate = silentMilliseconds > server.pace.graceMilliseconds
@@ -34,7 +34,8 @@ extension Dispatcher {
         if inFlight > 0, let used = ownLink ?? link?.link, holdsRequests(used) {
             facts.isHeld = true
         }
-        if ending == .gaveUp, hasBacklog, inFlight == 0 {
+        let hasOnlyDroppedRequests: Bool = departure.hasGivenUp && hasBacklog && inFlight == 0
+        if hasOnlyDroppedRequests || departure.holdsTail(isStalled: silentMilliseconds > pool.graceMilliseconds) {
             facts.isHeld = true
         }
         guard let router = pool.context.routers[owner] else { return facts }
@@ -78,53 +79,13 @@ extension Dispatcher {
     }
 }
 
-extension ClientWait.Ending {
-    /// Returns what the end of a client's input means now. In doubt, the next reply asks the client's kernel.
-    ///
-    /// - Parameters:
-    ///   - mayStillRead: false if the client's protocol has no use for replies after the end.
-    ///   - isReplyDue: whether such a reply will come; like `wait`, evaluated only if it matters.
-    public func reviewed(
-        _ peer: ClientWait.Peer, _ socket: StreamSocket, at pool: UpstreamPool, _ wait: @autoclosure () -> ClientWait,
-        mayStillRead: Bool = true, isReplyDue: @autoclosure () -> Bool
-    ) -> ClientWait.Ending {
-        var ending: ClientWait.Ending = self
-        if ending == .unseen {
-            ending = ClientWait.ending(of: peer, graceMilliseconds: pool.graceMilliseconds, endAge: socket.millisecondsSinceLastPacket, wait())
-            if ending == .doubted {
-                // A load ends with its last request, and a timeout comes later. A TCP proxy would acknowledge replies for either client.
-                guard socket.millisecondsFromInputToLastPacket <= pool.graceMilliseconds else { return .gaveUp }
-                socket.watchDelivery()
-            }
-        }
-        guard ending == .doubted else { return ending }
-        guard mayStillRead else { return .gaveUp }
-        switch socket.delivery {
-        case .pending: return .doubted
-        case .nothingSent where isReplyDue(): return .doubted
-        // Nothing can ask, as while a new client waits for its link, so the end's time decides alone. TLS sends an alert before any end.
-        case .nothingSent: return self == .unseen && socket.isPlainTCP ? .awaitsReplies : .gaveUp
-        case .acknowledged: return .awaitsReplies
-        case .refused: return .gaveUp
-        }
-    }
-}
-
-extension DepartureCheck {
-    /// Returns the check after another look at the client's input; nil once the client is known to be there.
-    public func continued(inputBytes: Int, _ socket: StreamSocket, now: Int) -> DepartureCheck? {
-        var check = self
-        // If memory or unread replies keep reading paused, nothing more can be learned.
-        return check.hasPassed(inputBytes: inputBytes, hasUnread: socket.isReadingWanted && socket.hasUnreadInput, now: now) ? nil : check
-    }
-}
-
 extension ClientWait.Peer {
     /// - Parameter hasEnded: whether the end of the client's input has been read.
-    public init(_ socket: StreamSocket, hasEnded: Bool, silentMilliseconds: Int, router: Router?) {
+    public init(_ socket: StreamSocket, hasEnded: Bool, silentMilliseconds: Int, at pool: UpstreamPool, router: Router?) {
         self.init()
         input = hasEnded ? .ended : socket.hasPeerLeftUnread ? .endsUnread : .open
         self.silentMilliseconds = silentMilliseconds
+        graceMilliseconds = pool.graceMilliseconds
         hasUnsentOutput = socket.unsentBytes > 0
         isReplyWithheld = router?.withholdsNextReply ?? false
         wantsNoReplies = router?.connection?.silence == .all

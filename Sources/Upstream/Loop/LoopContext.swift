@@ -83,6 +83,8 @@ public final class LoopContext {
     public var ownTraffic = OwnTraffic()
     /// Searches for clients that others have named by number, by the client that waits for the result.
     public var searches: [RequestLedger.Owner: ClientSearch] = [:]
+    /// Those of the clients whose ``Departure/isChecked``.
+    var departureChecks: [RequestLedger.Owner: DepartureCheck] = [:]
 
     /// How many requests are still logged in this second; nil if none are.
     package internal(set) var accessLog: LinePace?

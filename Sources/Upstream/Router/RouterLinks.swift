@@ -50,7 +50,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     /// Whether anything but reads was submitted since the router was idle.
     var mayWrite = false
     /// What the end of the client's input means.
-    var ending: ClientWait.Ending = .unseen
+    var ending: Departure.Stage = .unseen
     /// The own links on which a command has set state that cannot be restored.
     private var irreplaceable: [SharedLink] = []
     /// The server for which the last link was wanted.
