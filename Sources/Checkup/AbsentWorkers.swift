@@ -37,6 +37,7 @@ final class AbsentWorkers: RouteSink, WatchEvents {
     func topologyChanged(_ topology: Topology, ofPool pool: Int) {}
     func watchSpeaks(from address: String) {}
     func connectionFellSilent(to server: SocketAddress) {}
+    func processWasFound(_ runID: String?, at address: SocketAddress) {}
     func readServersChanged(_ servers: ReadServers?, ofPool pool: Int) {}
     func clusterChanged(_ map: ClusterMap, ofPool pool: Int) {}
     func routingChanged() {}

@@ -64,7 +64,7 @@ struct CommandRunner {
         if pool.serverGroup != nil { context.run.set(known) }
         guard kind == .read || kind == .plain && !pool.writesWait, !command.isLarge, !command.isRerun else { return place(command, known, seen) }
         if kind == .read, let hotKeys = pool.hotKeys(of: client.service), let isDone = answer(command, frame, from: hotKeys, seen) { return isDone }
-        let hasMore = pool.serverGroup != nil && client.inputCount > 0
+        let hasMore = pool.serverGroup != nil && (client.inputCount > 0 || command.presentation.batch != nil)
         let answer = client.dispatcher.link(for: request, .commands(1), reads: kind == .read ? 1 : 0, hasMore: hasMore, at: pool, for: seen)
         guard case .ready(let link) = answer, !link.isDedicated else { return send(command, kind, by: answer, seen) }
         share(command.arguments, command.presentation, kind, on: link)

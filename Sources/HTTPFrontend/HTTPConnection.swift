@@ -110,6 +110,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var batchWindow: Int { window(countMax: context.settings.listen.maxPipeline) }
 
     @inline(__always) private func window(countMax: Int) -> Int {
+        guard !dispatcher.departure.sendsTail else { return .max }
         // Responses are rendered whole, so a client that does not read costs more here than over RESP.
         let window = min(countMax, replySizes.window(bytesMax: ReplySizes.apartBytesMax / 2))
         if hasRepliesOfUsualSize || replySizes.areKnown { return window }
@@ -195,6 +196,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     func streamReachedEnd(_ socket: StreamSocket) {
         dispatcher.departure.inputEnded()
         pump()
+        if self.socket != nil, hasBacklog || inputCount > 0 {
+            dispatcher.reviewAtStall(owner, at: pool)
+        }
     }
 
     func streamDrained(_ socket: StreamSocket) {

@@ -35,7 +35,6 @@ struct HTTPWaitReview {
         var peer = ClientWait.Peer(socket, hasEnded: isInputOver, silentMilliseconds: silence, at: client.pool, router: context.routers[client.owner])
         peer.isIdleTimeOver = idleLimit > 0 && silence > idleLimit
         if peer.input != .open || departure.isDoubted, reviewEnding(peer, socket) {
-            client.noteActivity()
             return client.pumpLater()
         }
         switch ClientWait.verdict(on: peer, wait) {
@@ -47,14 +46,19 @@ struct HTTPWaitReview {
         }
     }
 
-    /// Returns whether the client has just shown that it still reads, so that its requests can go on.
+    /// Returns whether more of the client's requests can go on now.
     private func reviewEnding(_ peer: ClientWait.Peer, _ socket: StreamSocket) -> Bool {
         // A browser's kernel still takes bytes after a close frame, although the page gets none of them.
         let (next, action) = client.dispatcher.reviewedDeparture(
-            peer, socket, wait, mayStillRead: client.webSocket == nil,
+            peer, socket, wait, mayStillRead: client.webSocket == nil, hasWrites: mayHaveUnsentWrites,
             isReplyDue: client.dispatcher.isReplyDue(to: client.owner, in: context, inFlight: client.inFlight.count))
         client.dispatcher.noteDeparture(of: client.owner, in: context) { $0 = next }
-        return action == .resume
+        switch action {
+        case .judgeWait: return false
+        case .sendTail: client.dispatcher.sendTail(of: client.owner, in: context)
+        case .resume: client.noteActivity()
+        }
+        return true
     }
 
     /// While something is waiting, some more input is read, so that the client's end is noticed.
@@ -139,6 +143,13 @@ struct HTTPWaitReview {
         let inputBytes: Int = client.inputCount + (client.webSocket?.messageBytes ?? 0)
         client.dispatcher.continueDepartureCheck(of: client.owner, in: context, inputBytes: inputBytes, socket)
         return departure.isChecked
+    }
+
+    /// Requests that are not parsed yet may be writes too.
+    private var mayHaveUnsentWrites: Bool {
+        if client.inputCount > 0 || client.webSocket?.hasWaitingMessages == true { return true }
+        if case .batch? = client.unfinished?.backlog.first { return hasUnfinishedWrites }
+        return client.hasBacklog || context.routers[client.owner]?.hasBacklogWithWrites == true
     }
 
     /// Whether a client whose connection has failed has sent a pipeline with writes that Redis does not have yet.

@@ -166,7 +166,14 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func streamReachedEnd(_ socket: StreamSocket) {
         dispatcher.departure.inputEnded()
+        inputEnded()
+    }
+
+    private func inputEnded() {
         closeWhenSettled()
+        if hasPendingRequests || router?.hasBacklogWithWrites == true {
+            dispatcher.reviewAtStall(owner, at: pool)
+        }
     }
 
     func streamDrained(_ socket: StreamSocket) {
@@ -194,7 +201,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             return leaveLoop()
         }
         dispatcher.departure.socketFailedBeforeWrites(wasReset: CloseReason(reason) == .networkError)
-        closeWhenSettled()
+        inputEnded()
         // The socket has dropped its output by then.
         context.loop.atTurnEnd { [self] in resumeReplies() }
     }
@@ -818,6 +825,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     private func dropLinks() {
         slowPath?.subscriberTicket = nil
+        slowPath?.lostServer = nil
         own?.drop()
         dropSharedLink()
         router?.close()

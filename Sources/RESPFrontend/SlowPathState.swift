@@ -24,6 +24,8 @@ final class SlowPathState {
     var selection: SelectQuestion? { didSet { oldValue?.end() } }
     /// Nil unless the client's subscriptions are being restored on its own link.
     var subscriberTicket: AwaitedSubscribers.Ticket?
+    /// The pool and the server on which the client has last listened, until a ``GapCheck`` has passed.
+    var lostServer: (pool: Int, server: ServerTrace)?
     /// Nil unless the client writes on while its unread replies are at their limit.
     var outputStall: OutputStall?
     /// When a RESET ended the client's login, in monotonic milliseconds; nil while it is logged in.

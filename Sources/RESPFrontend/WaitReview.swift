@@ -32,8 +32,7 @@ struct WaitReview {
         return client.session.awaitedCount > incompleteCount || client.hasReturnedRequests
     }
 
-    /// Whether a client whose connection has failed has sent requests with an effect that Redis may not have yet. On a direct connection
-    /// they would run.
+    /// Whether the client has sent requests with an effect that Redis may not have yet. On a direct connection they would run.
     var hasUnfinishedWrites: Bool {
         var hasWrites = client.router?.hasBacklogWithWrites ?? false
         func examine(_ requests: Span<UInt8>) { hasWrites = hasWrites || KeptRequest.mayHaveEffect(requests, context.kinds) }
@@ -79,9 +78,12 @@ struct WaitReview {
         peer.isIdleTimeOver = idleLimit > 0 && peer.silentMilliseconds > idleLimit
         peer.isLoginTimeOver = !client.session.isAuthenticated && client.loggedOutMilliseconds > context.settings.client.loginTimeoutMilliseconds
         if peer.input != .open || client.dispatcher.departure.isDoubted {
-            let (departure, action) = client.dispatcher.reviewedDeparture(peer, socket, wait, isReplyDue: isReplyDue)
+            let (departure, action) = client.dispatcher.reviewedDeparture(peer, socket, wait, hasWrites: hasUnfinishedWrites, isReplyDue: isReplyDue)
             client.dispatcher.noteDeparture(of: client.owner, in: context) { $0 = departure }
-            if action == .resume {
+            switch action {
+            case .judgeWait: break
+            case .sendTail: return sendTail()
+            case .resume:
                 client.noteActivity()
                 return client.proceed()
             }
@@ -96,6 +98,16 @@ struct WaitReview {
         if client.session.awaitedCount == 0 || !client.session.isMatched || client.router?.isListening ?? false {
             client.close(.shutdown)
         }
+    }
+
+    private func sendTail() {
+        client.session.window.lift()
+        // A stalled server finishes no handshake, and the link may be wanted only to spare other clients.
+        if let own = client.own, !own.isReady, client.session.isPinOver {
+            own.drop()
+        }
+        client.dispatcher.sendTail(of: client.owner, in: context)
+        client.proceed()
     }
 
     /// Looks after a client whose input is not read, so that it and the proxy do not wait for each other for ever.

@@ -8,6 +8,7 @@ import Testing
         var gap = 0
         var isPlainTCP = true
         var wantsNoReplies = false
+        var hasWrites = false
         var wait = ClientWait.inFlight
         /// What each review finds.
         var readings = [InputEnd.Reading.awaitsAcknowledgement]
@@ -19,6 +20,9 @@ import Testing
         Row(age: 600, stage: .doubted),
         Row(age: 700, stage: .awaitsReplies),
         Row(silence: 200, stage: .awaitsReplies),
+        Row(silence: 40, hasWrites: true, stage: .awaitsReplies),
+        Row(silence: 41, hasWrites: true, stage: .doubted),
+        Row(silence: 200, age: nil, hasWrites: true, stage: .awaitsReplies),
         Row(wantsNoReplies: true, stage: .awaitsReplies),
         Row(wait: .blocked, stage: .awaitsReplies),
         Row(gap: 201, stage: .gaveUp),
@@ -41,9 +45,21 @@ import Testing
         var departure = Departure()
         for reading in row.readings {
             end.reading = reading
-            _ = departure.reviewed(peer, row.wait, end)
+            if departure.reviewed(peer, row.wait, hasWrites: row.hasWrites, end) == .sendTail {
+                _ = departure.reviewed(peer, row.wait, hasWrites: row.hasWrites, end)
+            }
         }
         #expect(departure.stage == row.stage)
+    }
+
+    @Test("a tail with writes goes out once, in a stall and outside a hold", arguments: ClientWait.allCases, [40, 41])
+    func tail(wait: ClientWait, silence: Int) {
+        var peer = ClientWait.Peer()
+        peer.input = .ended
+        peer.silentMilliseconds = silence
+        var departure = Departure()
+        let actions = (0..<2).map { _ in departure.reviewed(peer, wait, hasWrites: true, InputEnd()) }
+        #expect(actions == [wait == .inFlight && silence > 40 ? .sendTail : .judgeWait, .judgeWait])
     }
 
     @Test("a stage and the other facts do not disturb each other") func packing() {

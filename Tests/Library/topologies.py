@@ -202,7 +202,7 @@ HTTP_PORT = {HTTP, "http2", "websocket"}
 WITH_OWN_LOGIN = ("confirmed_writes.*", "confirmation_rounds.*", "markers.*", "*confirmed*", "client_state.*_of_a_marker", "replica_reads.*")
 WITH_OWN_LOGIN += ("operator.each_server_is_listed_*", "operator.slow_part_of_*")
 # These are about that login itself.
-WITH_OWN_LOGIN += ("tokens.*", "restoration.refused_resubscription_*", "restoration.pattern_is_restored_*", "learned_commands.*_never_guessed")
+WITH_OWN_LOGIN += ("tokens.*", "restoration.refused_resubscription_*", "restoration.*_at_the_same_master_*", "learned_commands.*_never_guessed")
 
 TOPOLOGIES = [
     Topology("single", OneServer),

@@ -1,6 +1,7 @@
 """A client that never waits for its replies gets through whatever a calm one gets through, and is told the truth."""
 
 import contextlib
+import re
 import socket
 import time
 
@@ -109,7 +110,7 @@ def pipeline_that_must_wait(cell, reason):
     return [write] * 41 if reason == "length" else [write, ["EVAL", "return 1", 1, cell.key()], write]
 
 
-def end_in_a_stall(cell, commands, end):
+def end_in_a_stall(cell, commands, end, seconds=1):
     """Returns a client that has sent the commands, has waited for a stalled master, and has then been given to `end`."""
     gate = cell.own_gate({"redis.warm_links": 0})
     client = cell.connect(gate)
@@ -120,7 +121,7 @@ def end_in_a_stall(cell, commands, end):
         else:
             client.send_all(commands)
         gate.catch_up()
-        time.sleep(1)
+        time.sleep(seconds)
         end(client)
         gate.catch_up()
     return client
@@ -134,10 +135,55 @@ def pushed(cell):
     return cell.home.master.direct.must("LLEN", cell.layout.stored_name(cell.key())) - 1
 
 
-@promise(CALM, [RESP2, HTTP], reason=["length", "script"])
-def test_nothing_runs_late_for_a_client_that_has_given_up_in_a_stall(cell, reason):
-    commands = pipeline_that_must_wait(cell, reason)
-    end_in_a_stall(cell, commands, lambda client: client.close())
+@promise(CALM, [RESP2, HTTP], where=lambda layout: not layout.has_mirror, milliseconds=["0", "100", "400"])
+def test_tail_of_a_client_that_leaves_in_a_stall_runs_before_a_newer_write(cell, milliseconds):
+    gate = cell.own_gate({"threads": 1})
+    leaving, newer = cell.connect(gate), cell.connect(gate, RESP2)
+    for client in leaving, newer:
+        client.must("SET", cell.key(), "first")
+    commands = [["SET", cell.key(), "old"]] * 41
+    with stalled_master(cell):
+        if cell.protocol == HTTP:
+            leaving.post("/pipeline", [words(command) for command in commands])
+        else:
+            leaving.send_all(commands)
+        time.sleep(int(milliseconds) / 1000)
+        leaving.close()
+        # Only time shows the stall.
+        gate.catch_up()
+        time.sleep(0.3)
+        gate.catch_up()
+        newer.send("SET", cell.key(), "new")
+        gate.catch_up()
+    expect_equal(newer.receive(), "OK", "the newer write")
+    wait_until(lambda: ended(gate), "the client is let go")
+    expect_equal((cell.stored(cell.key()), dropped(gate)), ("new", {}), "the value, and the dropped commands")
+
+
+def ended(gate):
+    return re.search(r"^mastergate_client_disconnects_total\S* [1-9]", gate.admin("GET", "/metrics"), re.M)
+
+
+@promise(CALM, [RESP2], history=["0", "100"])
+def test_load_that_pauses_before_its_end_outlasts_a_stall(cell, history):
+    """With a history, so long a pipeline would take a link of its own, which a stalled master does not give."""
+    gate = cell.own_gate({"redis.warm_links": 0})
+    client = cell.connect(gate)
+    client.must("RPUSH", cell.key(), "first")
+    for _ in range(int(history)):
+        client.must("LLEN", cell.key())
+    with stalled_master(cell):
+        client.send_all([["RPUSH", cell.key(), "x" * 200]] * 3000)
+        time.sleep(0.5)
+        client.socket.shutdown(socket.SHUT_WR)
+        gate.catch_up()
+    expect_equal([client.receive() for _ in range(3000)][-1], 3001, "the last reply")
+
+
+@promise(CALM, [RESP2, HTTP], milliseconds=["100", "1000"])
+def test_nothing_runs_late_for_a_client_that_has_given_up_in_a_stall(cell, milliseconds):
+    commands = pipeline_that_must_wait(cell, "script")
+    end_in_a_stall(cell, commands, lambda client: client.close(), int(milliseconds) / 1000)
     expect(eventually(lambda: dropped(cell.last_gate)), "no command is counted as dropped")
     expect(0 < pushed(cell) < pushes(commands), f"{pushed(cell)} writes have run")
     count = sum(dropped(cell.last_gate).values())
@@ -152,10 +198,10 @@ def test_load_whose_end_comes_in_a_stall_runs_whole(cell, reason):
     expect_equal((client.receive(), dropped(cell.last_gate)), (CLOSED, {}), "the end, and the dropped commands")
 
 
-@promise(CALM, [RESP2], reason=["length", "script"])
-def test_nothing_runs_late_for_a_client_that_has_given_up_behind_a_tcp_proxy(cell, reason):
+@promise(CALM, [RESP2])
+def test_nothing_runs_late_for_a_client_that_has_given_up_behind_a_tcp_proxy(cell):
     """Such a proxy closes only its sending side, and acknowledges the replies."""
-    commands = pipeline_that_must_wait(cell, reason)
+    commands = pipeline_that_must_wait(cell, "script")
     client = end_in_a_stall(cell, commands, lambda client: client.socket.shutdown(socket.SHUT_WR))
     replies = [client.receive() for _ in commands]
     expect(is_dropped(replies[-1]), f"the last reply: {replies[-1]}")

@@ -88,7 +88,7 @@ def test_refused_resubscription_leaves_nobody_deaf(cell):
 
 
 @promise(CALM, FRONTENDS)
-def test_pattern_is_restored_at_the_same_master(cell):
+def test_subscriber_whose_link_ends_at_the_same_master_is_disconnected(cell):
     shards = [*cell.layout.shards, *([cell.layout.mirror] if cell.layout.has_mirror else [])]
     servers = [server for shard in shards for server in shard.servers]
     for server in servers:
@@ -96,4 +96,5 @@ def test_pattern_is_restored_at_the_same_master(cell):
     subscriber = Subscriber(cell, cell.own_gate({"redis.user": cell.name, "redis.password": "secret"}), "PSUBSCRIBE", cell.key("*"))
     killed = sum(server.direct.must("CLIENT", "KILL", "USER", cell.name, "TYPE", "pubsub") for server in servers)
     expect(killed > 0, "the subscriber has no link")
-    expect(subscriber.hears(cell.home.master.direct, cell.key()), "the subscriber is deaf")
+    expect(not subscriber.hears(cell.home.master.direct, cell.key()), "a message follows the gap")
+    expect(subscriber.has_ended, "the subscriber is still connected")

@@ -56,6 +56,9 @@ public struct LinkState {
     public var isSettled: Bool { due.isEmpty && asked.isEmpty && options == askedOptions }
     public var topics: [ChannelTopic] { entries.compactMap { $1.isWanted ? $0 : nil } }
 
+    /// Whether something would be missed without a link. A listener to invalidations is told to forget all keys instead.
+    public var mayMissMessages: Bool { options.isMonitoring || topics.contains { $0.name != TrackingRequest.channel } }
+
     public func isSubscribed(to topic: ChannelTopic) -> Bool { entries[topic].map { $0.isConfirmed && !$0.isChanging } ?? false }
 
     // MARK: What is wanted

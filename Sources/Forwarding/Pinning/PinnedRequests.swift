@@ -139,7 +139,7 @@ struct PinnedRequests {
     private func hasRoom(awaitedMax: Int) -> Bool {
         let count = record.link.awaited.count
         guard count < awaitedMax else { return false }
-        guard record.link.isBehindPause else { return count < rules.inFlightMax || canKeepMore }
+        guard record.link.isBehindPause else { return count < rules.inFlightMax || canKeepMore || window.isLifted }
         return count == 0 || writesWait && canKeepMore
     }
 

@@ -5,6 +5,8 @@ public struct Restoration {
 
     public var hasSubscriptions: Bool { record.standing.isSubscribed }
     public var topics: [ChannelTopic] { record.standing.topics }
+    /// See ``LinkState/mayMissMessages``.
+    public var mayMissMessages: Bool { record.standing.wanted.mayMissMessages }
 
     /// Returns what restores the state on a new link; nil while the client that gets the invalidations has no link.
     public func begin() -> RestoringLink? {

@@ -173,7 +173,7 @@ public struct ClientSession: ~Copyable {
 
     /// Lets the rest of a pipeline use own links. Returns false if it does so already, or if links are scarce.
     @inline(never) mutating func leavesSharedLink() -> Bool {
-        guard !window.expectsLargeReplies, !isOverdue, !isRerunning, rules.hasRoomForLinks(state.identity) else { return false }
+        guard !window.expectsLargeReplies, !window.isLifted, !isOverdue, !isRerunning, rules.hasRoomForLinks(state.identity) else { return false }
         window.sawLargeReply()
         return true
     }

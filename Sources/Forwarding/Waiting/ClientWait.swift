@@ -37,8 +37,8 @@ public enum ClientWait: CaseIterable, Sendable {
         public var input: Input = .open
         /// How long the client has been given nothing, and has taken nothing. What it sends counts only while it awaits nothing.
         public var silentMilliseconds: Int = 0
-        /// ``ClientWait/graceMilliseconds``, and the usual round trips to its servers.
-        public var graceMilliseconds: Int = ClientWait.graceMilliseconds
+        /// How long its servers may take without being slow.
+        public var usualReplyMilliseconds: Int = 0
         public var hasUnsentOutput: Bool = false
         /// Whether an injected fault keeps the next reply from it for ever.
         public var isReplyWithheld: Bool = false
@@ -48,6 +48,9 @@ public enum ClientWait: CaseIterable, Sendable {
         public var isLoginTimeOver: Bool = false
 
         public init() {}
+
+        public var stallMilliseconds: Int { Departure.stallMilliseconds + usualReplyMilliseconds }
+        var graceMilliseconds: Int { ClientWait.graceMilliseconds + usualReplyMilliseconds }
     }
 
     public enum Verdict: Equatable, Sendable {

@@ -4,6 +4,9 @@
 ///        └──it comes in a stall──▶ doubted ──the client still reads──▲                           ▼
 ///                                     └──it had fallen silent, or nothing shows that it reads─▶ gaveUp
 ///
+/// A direct client's tail would be at Redis already, ahead of whatever the program writes next. So in a stall the tail goes out at once, past
+/// all limits that only spare other clients. The stages decide about what cannot go even then, because it awaits a link or earlier replies.
+///
 /// Every idle client has one, so it takes one byte.
 public struct Departure: Sendable {
     /// What the end of the client's input means.
@@ -27,11 +30,19 @@ public struct Departure: Sendable {
     public enum Action: Equatable, Sendable {
         /// Carry out the verdict of ``ClientWait``.
         case judgeWait
+        /// Lift the client's limits, send what can be sent, and review the client again.
+        case sendTail
         /// The client still reads, so its requests go on.
         case resume
     }
 
-    @usableFromInline enum Flag: UInt8 { case hasEnded = 3, isOrphan, hasAborted, isChecked }
+    @usableFromInline enum Flag: UInt8 {
+        case hasEnded = 3
+        case isOrphan, hasAborted, isChecked, sendsTail
+    }
+
+    /// How much longer than usual a client must have had no reply for a stall. Timeouts begin at about 50 ms.
+    public static let stallMilliseconds: Int = 40
 
     /// The stage, in the bits below the flags.
     @usableFromInline var bits: UInt8 = 0
@@ -65,6 +76,8 @@ public struct Departure: Sendable {
     public var hasAborted: Bool { self[.hasAborted] }
     /// Whether a ``DepartureCheck`` is due or running.
     @inlinable public var isChecked: Bool { self[.isChecked] }
+    /// Whether the client's limits are lifted.
+    @inlinable public var sendsTail: Bool { self[.sendsTail] }
 
     /// Returns whether the tail counts as held, whatever the servers do.
     ///
@@ -98,11 +111,20 @@ public struct Departure: Sendable {
     public mutating func checkEnded() { self[.isChecked] = false }
 
     /// Takes another look at a client whose input has ended, or that is doubted. The closures are evaluated only if they matter, which is rare.
-    public mutating func reviewed(_ peer: ClientWait.Peer, _ wait: @autoclosure () -> ClientWait, _ end: @autoclosure () -> InputEnd) -> Action {
+    ///
+    /// - Parameter hasWrites: whether the tail may have an effect.
+    public mutating func reviewed(
+        _ peer: ClientWait.Peer, _ wait: @autoclosure () -> ClientWait, hasWrites: @autoclosure () -> Bool, _ end: @autoclosure () -> InputEnd
+    ) -> Action {
+        let isStalled: Bool = peer.input != .open && peer.silentMilliseconds > peer.stallMilliseconds && !peer.hasUnsentOutput
+        if isStalled, !sendsTail, !stopsRequests, wait() == .inFlight, hasWrites() {
+            self[.sendsTail] = true
+            return .sendTail
+        }
         switch stage {
         case .unseen where peer.input != .open:
-            let isWaiting: Bool = peer.silentMilliseconds > peer.graceMilliseconds && !peer.hasUnsentOutput && !peer.wantsNoReplies
-            stage = isWaiting && [.inFlight, .redirected].contains(wait()) ? Self.stage(atFirst: end(), peer) : .awaitsReplies
+            let isWaiting: Bool = isStalled && !peer.wantsNoReplies && [.inFlight, .redirected].contains(wait())
+            stage = isWaiting ? firstStage(end(), peer) : .awaitsReplies
         case .doubted:
             stage = Self.stage(asking: end(), ifNothingAsks: .gaveUp)
             return stage == .awaitsReplies ? .resume : .judgeWait
@@ -111,14 +133,16 @@ public struct Departure: Sendable {
         return .judgeWait
     }
 
-    private static func stage(atFirst end: InputEnd, _ peer: ClientWait.Peer) -> Stage {
+    private func firstStage(_ end: InputEnd, _ peer: ClientWait.Peer) -> Stage {
         // An unread end may have arrived right after the last review.
         let unnoticedMilliseconds: Int = max(end.ageMilliseconds ?? 0, peer.input == .endsUnread ? ClientWait.reviewMilliseconds : 0)
-        guard peer.silentMilliseconds - unnoticedMilliseconds > peer.graceMilliseconds else { return .awaitsReplies }
+        // A short wait counts only if there are writes to overtake, and if the proxy's own delay is known.
+        let waitMilliseconds: Int = sendsTail && end.ageMilliseconds != nil ? peer.stallMilliseconds : peer.graceMilliseconds
+        guard peer.silentMilliseconds - unnoticedMilliseconds > waitMilliseconds else { return .awaitsReplies }
         // A load ends with its last request, and a timeout comes later. A TCP proxy would acknowledge replies for either client.
         guard end.gapMilliseconds <= peer.graceMilliseconds else { return .gaveUp }
         // Nothing can ask while a new client waits for its link, so the end's time decides alone. TLS sends an alert before any end.
-        return stage(asking: end, ifNothingAsks: end.isPlainTCP ? .awaitsReplies : .gaveUp)
+        return Self.stage(asking: end, ifNothingAsks: end.isPlainTCP ? .awaitsReplies : .gaveUp)
     }
 
     /// In doubt, the next reply asks the client's kernel.

@@ -14,7 +14,7 @@ protocol ChannelListener: AnyObject {
     func subscriptionFailed(to topic: ChannelTopic, _ failure: RequestFailure)
     /// Messages were published.
     func published(_ messages: MessageRun, by hub: ChannelHub)
-    /// All subscriptions of the listener are over, because there was no master for too long.
+    /// All subscriptions of the listener are over, because it may have missed messages.
     func subscriptionsLost()
 }
 
@@ -24,8 +24,8 @@ extension ChannelListener {
 
 /// All subscriptions of HTTP and WebSocket clients that share one link to the master, with the same Redis user.
 ///
-/// The link is opened for the first listener and closed after the last. If it is lost, everything is subscribed to again on the
-/// next one, before any command of this process runs there. Long lists of topics are handled in slices, so that other
+/// The link is opened for the first listener and closed after the last. After a change of master, everything is subscribed to again
+/// before any command of this process runs there. Any other loss of the link ends all subscriptions. Long lists of topics are handled in slices, so that other
 /// clients of the loop need not wait.
 final class ChannelHub {
     /// Topics per slice.

@@ -16,7 +16,8 @@ final class HTTPStream: ChannelListener {
         case channels(ChannelHub, [ChannelTopic])
         /// The same, with a history, on the first loop.
         case archive(ArchiveListener.Key, [ChannelTopic])
-        /// MONITOR, or repeated XREAD.
+        case monitor(SubscriberLink)
+        /// Repeated XREAD.
         case link(PersistentLink)
     }
 
@@ -71,6 +72,7 @@ final class HTTPStream: ChannelListener {
     func follow(_ move: ServiceMove) {
         switch source {
         case .link(let link): link.move(to: move.pool)
+        case .monitor(let monitor): monitor.link.move(to: move.pool)
         case .archive(let key, let topics) where move.pool !== move.formerPool:
             connection.http.archives.onFirstLoop? { $0.remove(key) }
             listenByArchive(topics)
@@ -157,20 +159,21 @@ final class HTTPStream: ChannelListener {
     // MARK: MONITOR and streams
 
     private func monitor(_ identity: Int) {
-        let link = PersistentLink(connection.pool, context, state: SessionState(identity: identity))
-        link.greeting = { CommandWriter.encode("MONITOR") }
+        let listener = SubscriberLink(connection.pool, as: SessionState(identity: identity))
+        listener.state.options.isMonitoring = true
+        listener.missedMessages = { [weak self] in self?.subscriptionsLost() }
         var view = context.ownTraffic.view()
         let monitor = Monitor(connection.pool.census)
-        link.received = { [unowned self] line in
+        listener.received = { [unowned self] _, line in
             defer { withExtendedLifetime(monitor) {} }
             if context.ownTraffic.isShown(by: line, now: context.loop.nowMilliseconds, in: &view) { return }
             var output: [UInt8] = []
             events.append(line, rules, to: &output)
             send(output)
         }
-        source = .link(link)
+        source = .monitor(listener)
         sendHead()
-        start(link)
+        start(listener.link)
     }
 
     /// Sends the client the entries of streams, and requests the next ones. An error ends the response; the client reconnects with the last id
@@ -279,6 +282,7 @@ final class HTTPStream: ChannelListener {
         case .channels(let hub, let topics): hub.forget(self, topics)
         case .archive(let key, _): connection.http.archives.onFirstLoop? { $0.remove(key) }
         case .link(let link): link.stop()
+        case .monitor(let monitor): monitor.stop()
         case nil: break
         }
     }

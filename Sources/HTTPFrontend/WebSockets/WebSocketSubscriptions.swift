@@ -149,6 +149,6 @@ final class WebSocketSubscriptions: ChannelListener {
 
     func subscriptionsLost() {
         (pending, topics, topicBytes, hub) = (nil, [:], 0, nil)
-        session.close(WebSocketCloseCode.tryAgainLater, "There is no master at the moment.", .noMaster)
+        session.close(WebSocketCloseCode.tryAgainLater, "Messages may have been missed. Connect again.", .messagesMissed)
     }
 }

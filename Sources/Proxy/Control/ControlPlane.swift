@@ -270,6 +270,13 @@ extension ControlPlane: WatchEvents {
         }
     }
 
+    func processWasFound(_ runID: String?, at address: SocketAddress) {
+        guard dormantLoops.processes.found(runID, at: address) else { return }
+        for worker in awakeMailboxes {
+            worker.post { [processes = dormantLoops.processes] in $0.context.processes = processes }
+        }
+    }
+
     func watchSpeaks(from address: String) {
         for worker in workerMailboxes { worker.post { $0.watchSpeaks(from: Array(address.utf8)) } }
     }

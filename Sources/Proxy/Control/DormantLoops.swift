@@ -1,6 +1,7 @@
 import Observability
 import Routing
 import Sentinel
+import Upstream
 
 /// The worker loops without clients, which the control loop does not wake for news that changes all the time.
 struct DormantLoops {
@@ -9,6 +10,7 @@ struct DormantLoops {
     /// The last news, by the index of the pool.
     private var topologies: [Int: Topology] = [:]
     private var readServers: [Int: ReadServers?] = [:]
+    var processes: ServerProcesses = ServerProcesses()
 
     /// All loops but the first begin dormant.
     init(loopCount: Int) { for index in (0..<loopCount).dropFirst() { counters[index] = LoopCounters() } }
@@ -20,7 +22,8 @@ struct DormantLoops {
     /// Returns the message that brings the loop up to date.
     mutating func remove(_ loop: Int) -> @Sendable (Worker) -> Void {
         counters[loop] = nil
-        return { [topologies, readServers] worker in
+        return { [topologies, readServers, processes] worker in
+            worker.context.processes = processes
             for (pool, topology) in topologies { worker.topologyChanged(pool: pool, topology) }
             for (pool, servers) in readServers { worker.readServersChanged(pool: pool, servers) }
             worker.woke()

@@ -20,8 +20,10 @@ final class OwnLink: UpstreamLinkOwner {
     private(set) var receivedAt: Int = 0
     /// Since when the restoration has waited for the client that gets the invalidations.
     var listenerAwaitedSince: Int?
-    /// Nil unless its reply is awaited, ahead of those of the restoration.
-    var keyEventCheck: KeyEventCheck?
+    /// Nil unless its replies are awaited, ahead of those of the restoration.
+    var gapCheck: GapCheck?
+    /// Whether the link is given up for one with a new password.
+    private(set) var isReplaced: Bool = false
     /// The row of the last command, where the proxy answers CLIENT LIST.
     private(set) var lastRow: Int?
 
@@ -181,6 +183,7 @@ final class OwnLink: UpstreamLinkOwner {
 
     func replace(_ link: UpstreamLink) {
         if pool.settings.keepsClients {
+            isReplaced = true
             giveUp()
         }
     }

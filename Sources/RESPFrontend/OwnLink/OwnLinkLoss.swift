@@ -139,6 +139,7 @@ struct OwnLinkLoss {
             isForReload: isFenced || own.isOutdated || pool.isBeingReplaced)
         let awaitedCount = client.session.ownAwaitedCount
         let wasBlocked = client.session.isBlocking
+        let wasRestored: Bool = !client.session.needsRestoration
         var sent: [[UInt8]] = []
         client.session.pin?.withRequests { sent = KeptRequest.all(in: $0) }
         client.session.pin?.update(now: pool.context.loop.nowMilliseconds, isMessageBegun: false)
@@ -152,6 +153,11 @@ struct OwnLinkLoss {
                 throw reason
             }
             pool.dedicatedLinks.lost(verdicts.count, isBlocked: wasBlocked, closedBy: generation)
+            let isOnPurpose: Bool = generation == nil && (isFenced || own.isOutdated || own.isReplaced || pool.isCutForReload)
+            if wasRestored {
+                let mayHaveMissed: Bool = !isOnPurpose && client.session.restoration?.mayMissMessages ?? false
+                client.begunSlowPath.lostServer = mayHaveMissed ? (pool.index, link.trace) : nil
+            }
             if client.session.needsRestoration {
                 StateRestorer(client: client).holdBackPublishers()
                 client.waitForOwnLink()

@@ -41,17 +41,19 @@ struct StateRestorer {
             return true
         }
         own.replies.restoration = restoring
-        own.keyEventCheck = KeyEventCheck(client.session.restoration?.topics ?? [])
-        own.link?.send((own.keyEventCheck == nil ? [] : KeyEventCheck.question) + restoring.requests)
+        own.gapCheck = own.link.flatMap {
+            GapCheck(client.session.restoration?.topics ?? [], from: client.slowPath?.lostServer?.server, to: $0.trace)
+        }
+        own.link?.send((own.gapCheck?.requests ?? []) + restoring.requests)
         return false
     }
 
     /// Reads a new link until the state is restored.
     func read(_ bytes: UnsafeRawBufferPointer, _ restoring: RestoringLink, on own: OwnLink) {
-        if let check = own.keyEventCheck {
+        if let check = own.gapCheck {
             guard let end = check.read(bytes.bindMemory(to: UInt8.self).span) else { return }
-            own.keyEventCheck = nil
-            guard !check.areEventsOff else { return client.close(.messagesMissed) }
+            own.gapCheck = nil
+            guard !check.hasGap else { return client.close(.messagesMissed) }
             return end < bytes.count ? read(UnsafeRawBufferPointer(rebasing: bytes[end...]), restoring, on: own) : ()
         }
         var messages: [UInt8] = []
@@ -84,6 +86,7 @@ struct StateRestorer {
     private func finish(on own: OwnLink) {
         guard let restoration = client.session.restoration, let pin = client.session.pin, let link = own.link else { return }
         let message = restoration.finish(&client.session)
+        client.slowPath?.lostServer = nil
         client.stopWaiting()
         if !message.isEmpty {
             client.answer(message)
@@ -113,7 +116,7 @@ struct StateRestorer {
             link?.release()
         }
         router.adopt(client.session.state)
-        router.restore(state, on: keepsLink ? link : nil)
+        router.restore(state, on: keepsLink ? link : nil, after: client.slowPath?.lostServer.take())
         client.dropSharedLink()
         client.session.shared(router.queueAgain(transaction))
     }

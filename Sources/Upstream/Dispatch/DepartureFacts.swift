@@ -7,10 +7,10 @@ extension Dispatcher {
     ///
     /// - Parameters:
     ///   - mayStillRead: false if the client's protocol has no use for replies after the end.
-    ///   - isReplyDue: whether a reply will come although the tail is kept back; like `wait`, evaluated only if it matters.
+    ///   - isReplyDue: whether a reply will come although the tail is kept back; like the other closures, evaluated only if it matters.
     public func reviewedDeparture(
         _ peer: ClientWait.Peer, _ socket: StreamSocket, _ wait: @autoclosure () -> ClientWait, mayStillRead: Bool = true,
-        isReplyDue: @autoclosure () -> Bool
+        hasWrites: @autoclosure () -> Bool, isReplyDue: @autoclosure () -> Bool
     ) -> (Departure, Departure.Action) {
         func inputEnd() -> InputEnd {
             if !departure.isDoubted {
@@ -24,7 +24,7 @@ extension Dispatcher {
             return end
         }
         var next: Departure = departure
-        let action: Departure.Action = next.reviewed(peer, wait(), inputEnd())
+        let action: Departure.Action = next.reviewed(peer, wait(), hasWrites: hasWrites(), inputEnd())
         return (next, action)
     }
 
@@ -34,6 +34,17 @@ extension Dispatcher {
         event(&departure)
         assert(!hadGivenUp || departure.hasGivenUp, "Cannot take back that a client has given up")
         context.routers[owner]?.inputEnded(as: departure.stage)
+    }
+
+    /// Reviews a client with a tail once more, as soon as a stall can show. The next sweep may come after the program's next write.
+    public func reviewAtStall(_ owner: RequestLedger.Owner, at pool: UpstreamPool) {
+        let context: LoopContext = pool.context
+        // The clock of a turn may be a few milliseconds behind.
+        let delay: Int = Departure.stallMilliseconds + pool.pace.usualReplyMilliseconds + 5
+        context.stallReviews[owner] = LoopTimer(context.loop, milliseconds: delay) { [unowned context] in
+            context.stallReviews[owner] = nil
+            context.clients[owner]?.sweep(now: context.loop.nowMilliseconds)
+        }
     }
 
     // MARK: An end behind unread input

@@ -132,9 +132,13 @@ public struct Dispatcher {
     /// Returns the shared link of `pool` itself.
     public mutating func sharedLink(at pool: UpstreamPool, for client: Client) -> Answer {
         let isNewcomer = pool.context.isNewcomer(client)
-        if let link, link.pool === pool, link.isForNewcomers == isNewcomer, link.keeps(client) { return link.hasRoom ? .ready(link) : .full(link) }
+        if let link, link.pool === pool, link.isForNewcomers == isNewcomer, link.keeps(client) {
+            return hasRoom(on: link) ? .ready(link) : .full(link)
+        }
         return anotherSharedLink(at: pool, client, isNewcomer: isNewcomer)
     }
+
+    @inline(__always) private func hasRoom(on link: SharedLink) -> Bool { link.hasRoom || departure.sendsTail && link.canKeepMore }
 
     /// Returns whether a plain read could be sent now, which shows that Redis serves the client and that the master is not in doubt.
     public mutating func mayRead(at pool: UpstreamPool, for client: Client) -> Bool {
@@ -154,7 +158,7 @@ public struct Dispatcher {
         }
         let next = client.inFlight == 0 ? regular.choice(for: client.owner) : regular
         change(to: next, client.owner)
-        return next.hasRoom ? .ready(next) : .full(next)
+        return hasRoom(on: next) ? .ready(next) : .full(next)
     }
 
     /// Returns the way for a scan, whose cursor must be checked against the server that the link leads to.
@@ -223,7 +227,7 @@ public struct Dispatcher {
 
     @inline(__always) private func readyLink(of node: ClusterMap.Node, _ context: LoopContext, _ client: Client) -> SharedLink? {
         let isNewcomer = context.isNewcomer(client)
-        if let link, link.pool.index == node, link.isForNewcomers == isNewcomer, link.keeps(client), link.hasRoom { return link }
+        if let link, link.pool.index == node, link.isForNewcomers == isNewcomer, link.keeps(client), hasRoom(on: link) { return link }
         guard client.inFlight == 0,
             let next = context.pools[node].sharedLinks.readyLink(carrying: client.state, for: client.owner, isNewcomer: isNewcomer)
         else {
@@ -278,6 +282,9 @@ public struct Dispatcher {
         move.pool.waiters.add(waiter)
         restartWait(now: move.pool.loop.nowMilliseconds)
     }
+
+    /// Carries out `Departure.Action.sendTail` for what is at the client's router, or goes there next.
+    public func sendTail(of owner: RequestLedger.Owner, in context: LoopContext) { context.routers[owner]?.sendTail() }
 
     /// Makes the servers wait for a client that does not read.
     public func clientIsSlow(_ owner: RequestLedger.Owner, at pool: UpstreamPool, isOverLimit: Bool) {

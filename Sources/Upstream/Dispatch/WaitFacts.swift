@@ -85,7 +85,7 @@ extension ClientWait.Peer {
         self.init()
         input = hasEnded ? .ended : socket.hasPeerLeftUnread ? .endsUnread : .open
         self.silentMilliseconds = silentMilliseconds
-        graceMilliseconds = pool.graceMilliseconds
+        usualReplyMilliseconds = pool.pace.usualReplyMilliseconds
         hasUnsentOutput = socket.unsentBytes > 0
         isReplyWithheld = router?.withholdsNextReply ?? false
         wantsNoReplies = router?.connection?.silence == .all

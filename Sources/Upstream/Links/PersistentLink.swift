@@ -15,6 +15,7 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     private var link: UpstreamLink?
     private var router: Router?
     private var isWanted = false
+    private var isReplacing: Bool = false
     /// When the link was last known to work, in monotonic milliseconds.
     private var aliveAt = 0
     private var framer = ReplyFramer(nestingDepthMax: PersistentLink.nestingDepthMax)
@@ -34,9 +35,13 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     public var readingEnded: () -> Void = {}
     /// Called when the link was lost. Another one is being opened.
     public var lost: () -> Void = {}
+    /// Called before ``lost`` with the server of a settled link, unless the link was replaced on purpose.
+    var lostServer: (ServerTrace) -> Void = { _ in }
+    /// Called before ``lost`` if a router has ended. Returns whether another one is wanted.
+    var outlastsRouter: () -> Bool = { true }
     /// Called before ``lost`` if the server has refused the user.
     var loginRefused: () -> Void = {}
-    /// Called when there was no master for too long, or its subscriptions came too late. Nothing more arrives before the next ``start()``.
+    /// Called when there was no master for too long, or its router has missed messages. Nothing more arrives before the next ``start()``.
     public var gaveUp: () -> Void = {}
     /// Tells whether the link can log in again. If its user counts no replies, it is replaced.
     var chanceToLogIn: () -> LoginChance = { .onNewLink }
@@ -57,6 +62,9 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
 
     /// The link's id at the server, once it is settled.
     var serverID: Int? { isReady ? link?.serverID ?? router?.number.value : nil }
+
+    /// Nil without a link to one server.
+    var trace: ServerTrace? { link?.trace }
 
     /// Bytes that the server has not taken yet.
     var unsentBytes: Int { link?.unsentBytes ?? router?.backlogBytes ?? 0 }
@@ -95,7 +103,7 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
         stopWaiting()
         pool = next
         router?.move(to: next)
-        if let link, link.pool !== next.server { link.fence() }
+        if let link, link.pool !== next.server { cutOnPurpose(link) }
         masterMayBeReachable()
     }
 
@@ -152,8 +160,14 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     public var loginChance: LoginChance { partial.isEmpty ? chanceToLogIn() : .notNow }
 
     public func replace(_ link: UpstreamLink) {
-        link.fence()
+        cutOnPurpose(link)
         masterMayBeReachable()
+    }
+
+    private func cutOnPurpose(_ link: UpstreamLink) {
+        isReplacing = true
+        link.fence()
+        isReplacing = false
     }
 
     private func read(_ bytes: UnsafeRawBufferPointer) {
@@ -197,6 +211,11 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
         self.link = nil
         guard isWanted else { return }
         if case .handshake(.authentication) = reason { loginRefused() }
+        switch reason {
+        case .lost: lostServer(link.trace)
+        case .fenced where !isReplacing && !link.pool.isCutForReload: lostServer(link.trace)
+        case .fenced, .handshake, .unreachable: break
+        }
         wait()
         lost()
     }
@@ -216,6 +235,7 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     public func forgetsBegunReply() -> Bool { false }
 
     public func routerDisconnects(_ reason: CloseReason) {
+        guard outlastsRouter() else { return missedMessages() }
         router.take()?.close()
         wait()
         lost()

@@ -190,8 +190,13 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     /// Whether more may be submitted before earlier requests have been sent.
     @inline(__always) public var hasRoom: Bool {
         let unsentBytes = (confirmsWrites ? link?.unsentBytes : link?.socketBytes) ?? 0
+        return unsentBytes <= pool.settings.redis.linkBufferBytes && canKeepMore
+    }
+
+    /// Whether there is memory for more requests. The tail of a client that has left needs nothing else; see ``Departure``.
+    @inline(__always) var canKeepMore: Bool {
         let keptBytes = session.ledger.keptBytes
-        guard unsentBytes <= pool.settings.redis.linkBufferBytes, keptBytes <= pool.settings.failover.linkMemoryBytes else { return false }
+        guard keptBytes <= pool.settings.failover.linkMemoryBytes else { return false }
         return keptBytes <= MemoryBounds.smallBytes || context.memory.mayDouble(keptBytes)
     }
 

@@ -106,6 +106,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     /// Nil unless reads at replicas must find what the link writes.
     private var writes: LinkWrites?
     private let server: RecentWrites.Server
+    private let address: SocketAddress
     /// Nil until the link has settled, and unless writes are confirmed or the master is cut off.
     private(set) var confirmed: ConfirmedLink?
     public var confirmsWrites: Bool { confirmed?.confirms ?? false }
@@ -123,6 +124,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         trail = pool.settings.checksLinks ? LinkTrail() : nil
         generation = route.generation
         server = route.server
+        address = route.address
         startedAt = pool.loop.nowMilliseconds
         knownOffset = pool.census.knownOffset
         let socket =
@@ -276,6 +278,12 @@ public final class UpstreamLink: StreamSocketDelegate {
         endSettleDeadline()
         serverMark = ScanCursor.mark(inInformation: String(decoding: information, as: UTF8.self)) ?? ScanCursor.unmarked
         isMarkProvisional = information.starts(with: "-BUSY".utf8)
+    }
+
+    public var trace: ServerTrace {
+        ServerTrace(
+            address: "\(address)", process: pool.context.processes[address], linkID: serverID,
+            lifetime: startedAt...max(startedAt, pool.loop.nowMilliseconds))
     }
 
     /// Returns the mark for one scan.

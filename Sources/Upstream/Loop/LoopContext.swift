@@ -55,6 +55,7 @@ public final class LoopContext {
     public var pools: [UpstreamPool] = []
     /// How many of them let writes wait for a replica.
     var poolsHoldingWrites = 0
+    package var processes: ServerProcesses = ServerProcesses()
     /// The link ids that clients of any loop know, by pool.
     public var knownLinkIDs: [KnownLinkIDs] = []
     package private(set) lazy var replicationTargets = ReplicationTargets(self)
@@ -85,6 +86,7 @@ public final class LoopContext {
     public var searches: [RequestLedger.Owner: ClientSearch] = [:]
     /// Those of the clients whose ``Departure/isChecked``.
     var departureChecks: [RequestLedger.Owner: DepartureCheck] = [:]
+    var stallReviews: [RequestLedger.Owner: LoopTimer] = [:]
 
     /// How many requests are still logged in this second; nil if none are.
     package internal(set) var accessLog: LinePace?

@@ -26,6 +26,9 @@ public final class UpstreamPool {
             sharedLinks.forgetRefusals()
             if settings.redis.sharedLinks != oldValue.redis.sharedLinks { sharedLinks.replace() }
             if settings.login.user != oldValue.login.user { ownUserChanged() }
+            if settings.confirmsWrites != oldValue.confirmsWrites || settings.redis.writes.holdsReads != oldValue.redis.writes.holdsReads {
+                needsOtherLinks = true
+            }
         }
     }
     /// The pool's index.
@@ -75,6 +78,10 @@ public final class UpstreamPool {
     public var tls: TLSClientContext? { didSet { promotions.drop() } }
     /// Whether a reload is about to cut its links.
     public var isBeingReplaced = false
+    /// Whether a reload has changed what its links must do, so that the watch will cut them.
+    private var needsOtherLinks: Bool = false
+    /// Whether a cut of its links is the operator's order, which keeps subscribers as a failover does.
+    public var isCutForReload: Bool { needsOtherLinks || (clusterPool ?? self).isBeingReplaced }
     /// Whether it is no longer in the configuration. It keeps its index, which messages between threads carry, and may return.
     public var isRemoved: Bool = false
     /// Until when nobody looks whether a removed pool is still idle. Hundreds can pile up.
@@ -340,6 +347,7 @@ public final class UpstreamPool {
         roundTrip = RoundTripTime()
         idle.removeAll()
         links.fence()
+        needsOtherLinks = false
         waiters.masterWasLost()
     }
 

@@ -77,14 +77,16 @@ final class RoutedSubscriptions {
     }
 
     /// Takes over the subscriptions of the client's own link. If that link is given and still needed, no message is lost.
-    func restore(_ state: LinkState, on link: UpstreamLink?) {
+    ///
+    /// - Parameter lost: the pool and the server of that link, if it was lost.
+    func restore(_ state: LinkState, on link: UpstreamLink?, after lost: (pool: Int, server: ServerTrace)?) {
         begin()
         for topic in state.topics { table.insert(topic) }
         if let link {
-            let listener = listener(at: link.pool.index, in: link.pool.index)
-            listener.state = state
             heardPools.insert(link.pool.index)
-            listener.link.adopt(link)
+            listener(at: link.pool.index, in: link.pool.index).adopt(link, with: state)
+        } else if let lost, router.group.map.masters.contains(lost.pool) {
+            listener(at: lost.pool, in: lost.pool).succeed(lost.server)
         }
         mapChanged()
     }
@@ -206,7 +208,11 @@ final class RoutedSubscriptions {
             for (node, pool) in places.nodes(for: topic) {
                 let heard = table.serverTopic(topic, in: pool)
                 wanted[node, default: []].insert(heard)
+                let isNewNode: Bool = listeners[node] == nil
                 let listener: SubscriberLink = listener(at: node, in: pool)
+                if isNewNode, !isUnanswered, heardPools.contains(pool) {
+                    listener.succeed(nil)
+                }
                 listener.state.set(heard, isWanted: true)
                 if !isUnanswered, !listener.state.isSubscribed(to: heard) {
                     lacking.insert(node)
@@ -214,7 +220,9 @@ final class RoutedSubscriptions {
             }
         }
         for (node, listener) in listeners {
-            guard let topics = wanted[node] else {
+            // The channels may have gone to another master of the cluster only because this link was lost.
+            let mustAsk: Bool = listener.isInDoubt && router.group.map.masters.contains(node)
+            guard let topics = wanted[node] ?? (mustAsk ? [] : nil) else {
                 listeners.removeValue(forKey: node)?.stop()
                 continue
             }

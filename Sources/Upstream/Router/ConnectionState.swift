@@ -186,10 +186,10 @@ final class ConnectionState {
     // MARK: Events
 
     /// See ``Router/restore(_:on:)``.
-    func restore(_ state: LinkState, on link: UpstreamLink?) {
+    func restore(_ state: LinkState, on link: UpstreamLink?, after lost: (pool: Int, server: ServerTrace)?) {
         flags.isNotEvicted = state.options.isNotEvicted
         flags.isNotTouching = state.options.isNotTouching
-        subscriptions.restore(state, on: link)
+        subscriptions.restore(state, on: link, after: lost)
         if state.topics.contains(where: { $0.name == TrackingRequest.channel }) { invalidate(TrackingRequest.allKeys) }
         if state.options.isMonitoring { monitor.start(answering: nil) }
         if !state.options.tracking.isEmpty { tracking.restore(state.options.tracking) }

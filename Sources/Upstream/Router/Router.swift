@@ -473,6 +473,11 @@ public final class Router: MasterWaiter {
         }
     }
 
+    func sendTail() {
+        links.liftLimits()
+        proceed()
+    }
+
     /// Nothing that was held runs for a client that has left. Returns whether that is the case.
     private func dropsHeldRequests() -> Bool {
         guard links.hasEnded, isHeld else { return false }
@@ -546,10 +551,12 @@ public final class Router: MasterWaiter {
 
     /// Takes over the state that the client had on its own link.
     ///
-    /// - Parameter link: that link, if it still stands and has nothing but subscriptions.
-    public func restore(_ state: LinkState, on link: UpstreamLink?) {
+    /// - Parameters:
+    ///   - link: that link, if it still stands and has nothing but subscriptions.
+    ///   - lost: its pool and its server, if it was lost.
+    public func restore(_ state: LinkState, on link: UpstreamLink?, after lost: (pool: Int, server: ServerTrace)?) {
         connection = connection ?? ConnectionState(self)
-        connection?.restore(state, on: link)
+        connection?.restore(state, on: link, after: lost)
         proceed()
     }
 

@@ -51,6 +51,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     var mayWrite = false
     /// What the end of the client's input means.
     var ending: Departure.Stage = .unseen
+    private var sendsTail: Bool = false
     /// The own links on which a command has set state that cannot be restored.
     private var irreplaceable: [SharedLink] = []
     /// The server for which the last link was wanted.
@@ -113,6 +114,16 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
 
     func useOwn(leavingTraces: Bool) { (usesOwn, leavesTraces) = (true, leavesTraces || leavingTraces) }
+
+    /// Lets the tail of a client that has left take the links that are there. A stalled server finishes no handshake.
+    func liftLimits() {
+        sendsTail = true
+        guard !usesOwn else { return }
+        for entry in entries where entry.isOwn && !entry.link.isReady {
+            release(entry)
+        }
+        entries.removeAll { $0.isOwn && $0.link.isGone }
+    }
 
     var keepsUnknownState: Bool { !irreplaceable.isEmpty }
 
@@ -269,7 +280,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         if !entries[index].link.isFirstChoice, !entries[index].isOwn { chooseAgain(at: index) }
         let link = entries[index].link
         guard entries[index].isOwn ? link.link?.isUnblocking == false : !takesOwnLink(to: link.pool) && link.isAccepting else { return relink(node) }
-        if link.isReady, link.hasRoom, link.pool.hasRoute, !entries[index].isOwn || link.link?.isDrainingForLogin != true {
+        let hasRoom: Bool = link.hasRoom || sendsTail && link.canKeepMore
+        if link.isReady, hasRoom, link.pool.hasRoute, !entries[index].isOwn || link.link?.isDrainingForLogin != true {
             if entries[index].isOwn { select(session.databases.ofSentRequest ?? state.database, at: index) }
             return router.connection == nil || giveOptions(toEntry: index)
         }
@@ -298,7 +310,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     }
 
     @inline(__always) private func takesOwnLink(to server: @autoclosure () -> UpstreamPool) -> Bool {
-        usesOwn || prefersOwn && server().links.allowOptionalLink(as: state.identity)
+        usesOwn || prefersOwn && !sendsTail && server().links.allowOptionalLink(as: state.identity)
     }
 
     private func mayShareScripts(at node: ClusterMap.Node) -> Bool {

@@ -175,6 +175,9 @@ package final class ServerObserver {
     private func remember(_ report: ServerReport, from address: SocketAddress) {
         let isConnectionNew = exchange(&connectionNumber, with: report.connectionNumber) != report.connectionNumber
         let id = report.identity?.processID ?? report.cluster?.myself?.id ?? (isConnectionNew ? nil : record.id)
+        if isConnectionNew || id != record.id {
+            context.process.processWasFound(report.identity?.processID, at: address)
+        }
         if id != record.id { record = context.observers.record(of: id) }
         record.note(report, from: address)
         self.address = address

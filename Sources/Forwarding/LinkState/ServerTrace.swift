@@ -1,0 +1,26 @@
+/// What is known of the process behind a link.
+public struct ServerTrace: Sendable {
+    let address: String
+    /// The mark of its run id; nil if it has told none.
+    var process: ScanCursor.Mark?
+    /// The link's id there; nil if it has told none.
+    let linkID: Int?
+    /// From the opening of the link until now, in monotonic milliseconds.
+    let lifetime: ClosedRange<Int>
+
+    public init(address: String, process: ScanCursor.Mark?, linkID: Int?, lifetime: ClosedRange<Int>) {
+        self.address = address
+        self.process = process
+        self.linkID = linkID
+        self.lifetime = lifetime
+    }
+
+    /// Returns whether something shows that the lost link of `former` has led to another process.
+    public func isOtherProcess(than former: ServerTrace) -> Bool {
+        // A process numbers its connections upwards, but a spare link can be older than the lost one.
+        let isYounger: Bool = lifetime.lowerBound >= former.lifetime.upperBound
+        if isYounger, let linkID, let formerID = former.linkID, linkID <= formerID { return true }
+        guard let process, let formerProcess = former.process else { return address != former.address }
+        return process != formerProcess
+    }
+}
