@@ -34,14 +34,17 @@ import Testing
         }
         exceptions.check(
             in: "\(Self.seeds.count) storms",
-            recorded: [.oldRead: 26, .runAtFormerMaster: 106, .readBeforeWrite: 54, .errorAfterLeaving: 617, .holdAcrossReload: 3])
+            recorded: [
+                .oldRead: 26, .readLostTwice: 2, .runAtFormerMaster: 106, .readBeforeWrite: 114, .subscriberAtSameMaster: 31, .errorAfterLeaving: 617,
+                .holdAcrossReload: 3,
+            ])
         // Only the first seeds are known to have every outcome.
         guard Self.seeds.lowerBound == 0, Self.seeds.count >= 40 else { return }
         #expect(faults == Set(Storm.Fault.allCases))
         #expect(seedings == Set(Seeding.allCases))
         let replies = ["success", "UNKNOWN", "NOMASTER", "EXECABORT", "null EXEC"]
         let decisions = ["higher epoch", "lower epoch", "suspension", "unconfirmed", "promotion", "succession", "handover", "pause"]
-        let departures = ["fin in a hold", "reset in a hold"]
+        let departures = ["fin in a hold", "reset in a hold", "gives up"]
         #expect(Set(replies + decisions + departures).subtracting(outcomes) == [])
     }
 

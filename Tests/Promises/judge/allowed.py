@@ -59,6 +59,7 @@ class Lost(enum.Enum):
     TRANSACTION = enum.auto()
     TRACKED_KEYS = enum.auto()
     IDENTIFIED_CLIENT = enum.auto()
+    SUBSCRIBER = enum.auto()
 
 
 @dataclass(frozen=True)
@@ -227,6 +228,13 @@ ALLOWED = [
     Loss(AS_IN_A_FAILOVER, ALL, ("!lost-links",), Lost.WATCH, "RareDifferences.md"),
     Loss(AS_IN_A_FAILOVER, FORWARDING, ("!lost-links",), Lost.TRANSACTION, "RareDifferences.md"),
     Loss(AS_IN_A_FAILOVER, ALL, ("!lost-links",), Lost.TRACKED_KEYS, "RareDifferences.md"),
+    Loss(
+        "If a subscriber's connection to Redis ends and the same process is still the master, the subscriber is disconnected",
+        ALL,
+        ("!lost-links",),
+        Lost.SUBSCRIBER,
+        "Failover.md",
+    ),
     # Other seeds of the same cluster replace no link.
     Loss(
         "`EXEC` fails if the keys are now in different pools, and gets null if keys were watched",

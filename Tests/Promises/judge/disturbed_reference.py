@@ -54,7 +54,7 @@ class DisturbedRecorder(Recorder):
 
     def lose(self, lost):
         direct = self.server.direct
-        if Lost.IDENTIFIED_CLIENT in lost and self.knows_id:
+        if (Lost.IDENTIFIED_CLIENT in lost and self.knows_id) or (Lost.SUBSCRIBER in lost and self.is_subscribed()):
             direct.must("CLIENT", "KILL", "ID", self.client_id)
             return
         if Lost.WATCH in lost:
@@ -66,6 +66,9 @@ class DisturbedRecorder(Recorder):
         if Lost.TRACKED_KEYS in lost:
             # Any flush invalidates the keys of all databases.
             direct.pipeline(["SELECT", UNUSED_DATABASE], ["FLUSHDB", "ASYNC"], ["SELECT", 0])
+
+    def is_subscribed(self):
+        return "P" in self.client_field("flags")
 
     def client_field(self, name):
         line = self.server.direct.must("CLIENT", "LIST", "ID", self.client_id)

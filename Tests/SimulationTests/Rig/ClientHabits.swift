@@ -46,8 +46,13 @@ struct ClientHabits {
     var goesStepByStep = false
     /// After how long without a reply it closes its connection; nil for never.
     var timeoutMilliseconds: Int?
+    /// Whether its library times out by default, and keeps the connection.
+    var givesUp = false
 
-    var setup: [[String]] { (user.map { [["AUTH", $0, "secret"]] } ?? []) + (state?.commands ?? []) }
+    var setup: [[String]] {
+        let login = user.map { [["AUTH", $0, "secret"]] } ?? []
+        return login + (givesUp ? [["CLIENT", "SETINFO", "LIB-NAME", "redis-rs"]] : []) + (state?.commands ?? [])
+    }
     /// The streams of HTTP/2 are independent requests.
     var isOrdered: Bool { way != .http2 }
 }

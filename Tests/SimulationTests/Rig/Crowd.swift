@@ -9,6 +9,7 @@ final class Crowd {
         /// It has a user of its own, and often needs a link to itself.
         case worker
         case visitor
+        case impatient
         case busy(ClientHabits.Way)
     }
 
@@ -23,14 +24,14 @@ final class Crowd {
     private let roles: [Role]
     private var isSending = true
 
-    init(_ world: World, _ proxy: VirtualProxy) {
+    init(_ world: World, _ proxy: VirtualProxy, hasImpatientClient: Bool) {
         self.world = world
         self.proxy = proxy
         let ways: [ClientHabits.Way] = [.resp, .resp, .http, .webSocket]
         let busyWays: [ClientHabits.Way] = [.resp, .resp, .webSocket, .http2]
         roles =
             [.plain, .plain] + ways.map { .drawn($0, timesOut: false) } + ways.map { .drawn($0, timesOut: true) }
-            + [.worker, .visitor, .busy(busyWays[Int(world.seed % UInt64(busyWays.count))])]
+            + [.worker, .visitor, .busy(busyWays[Int(world.seed % UInt64(busyWays.count))])] + (hasImpatientClient ? [.impatient] : [])
         clients = roles.map(newClient)
     }
 
@@ -71,6 +72,9 @@ final class Crowd {
         case .drawn(let way, let timesOut): habits = ClientHabits(way, drawnBy: &timeline.random, timesOut: timesOut)
         case .worker: habits = ClientHabits(user: "jobs", goesStepByStep: true)
         case .visitor: habits = ClientHabits(pace: .visitor, user: "web", goesStepByStep: true)
+        case .impatient:
+            habits = ClientHabits(.resp, drawnBy: &timeline.random, timesOut: false)
+            habits.givesUp = true
         case .busy(let way):
             habits = ClientHabits(way, drawnBy: &timeline.random, timesOut: false)
             habits.pace = .busy
@@ -97,7 +101,7 @@ final class Crowd {
             switch roles[index] {
             case .busy: Self.busyPauseMilliseconds
             case .worker, .visitor: timeline.random.number(0...60)
-            case .plain, .drawn: timeline.random.number(0...150)
+            case .plain, .drawn, .impatient: timeline.random.number(0...150)
             }
         timeline.after(pause) { [self] in keepSending(index) }
     }

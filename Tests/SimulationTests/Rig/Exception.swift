@@ -4,7 +4,7 @@
 enum Exception: CaseIterable {
     // Replies and data
     case oldRead, readLostTwice, suspectedRead, runAtFormerMaster, uncheckedMaster, halfClose, stalledThread, masterTakenBack
-    case readAfterHold, readBeforeWrite, lateSubscriber, behindOverdue, beyondClientMemory, errorAfterLeaving
+    case readAfterHold, readBeforeWrite, lateSubscriber, subscriberAtSameMaster, behindOverdue, beyondClientMemory, errorAfterLeaving
     // Confirmed writes that are lost
     case noSurvivor, forgottenOffset, unwatchedMaster, noOffsets
     // The watch
@@ -25,6 +25,8 @@ enum Exception: CaseIterable {
         case .beyondClientMemory:
             ("RareDifferences", "Commands in flight beyond that limit are not sent again: those that have not run get `-NOMASTER`.")
         case .lateSubscriber: ("RareDifferences", "Commands wait for the subscribers for at most 10 s, or for 2 s without progress")
+        case .subscriberAtSameMaster:
+            ("Failover", "If a subscriber's connection to Redis ends and the same process is still the master, the subscriber is disconnected")
         case .suspectedRead: ("RareDifferences", "The same applies if it was the only command running, because it may have crashed the server.")
         case .runAtFormerMaster: ("ConfirmedWrites", "Nothing runs twice in the data that survive.")
         case .masterTakenBack: ("ConfirmingWrites", "A write in flight is judged by the data of the next master.")

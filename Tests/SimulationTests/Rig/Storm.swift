@@ -44,6 +44,7 @@ final class Storm {
     private let proxy: VirtualProxy
     private let watchJudge: WatchJudge
     private let departureJudge: DepartureJudge
+    private let patienceJudge: PatienceJudge
     private let connectionJudge: ConnectionJudge
     private var holdJudge: HoldJudge
     /// Nil without confirmed writes.
@@ -61,7 +62,9 @@ final class Storm {
     init(_ world: World) throws {
         self.world = world
         world.judge.holdMilliseconds = world.timeline.random.chance(50) ? 1000 : 15_000
-        world.flags["failover-hold"] = "\(world.judge.holdMilliseconds)ms"
+        // A hold that is set counts for every library.
+        let isHoldDefault = world.judge.holdMilliseconds == 15_000 && world.seed.isMultiple(of: 2)
+        world.flags["failover-hold"] = isHoldDefault ? nil : "\(world.judge.holdMilliseconds)ms"
         world.flags["failover-early-hold"] = world.timeline.random.chance(50) ? "4s" : "\(world.timeline.random.number(300...1000))ms"
         world.flags["sentinel-on-quorum-loss"] = world.timeline.random.chance(30) ? "refuse" : "protect"
         world.flags["failover-client-memory"] = "\(Self.clientMemoryBytes)"
@@ -81,10 +84,11 @@ final class Storm {
         self.proxy = proxy
         watchJudge = WatchJudge(world, proxy)
         page = ModelPage(of: proxy, in: world)
-        let crowd = Crowd(world, proxy)
+        let crowd = Crowd(world, proxy, hasImpatientClient: isHoldDefault)
         self.crowd = crowd
         connectionJudge = ConnectionJudge(world, proxy) { crowd.users }
         departureJudge = DepartureJudge(world, proxy)
+        patienceJudge = PatienceJudge(world, proxy)
         holdJudge = HoldJudge(holdMilliseconds: world.judge.holdMilliseconds, world.judge.exceptions, now: world.timeline.now)
         if world.flags["writes-confirm"] == "replicas" {
             survivalJudge = SurvivalJudge(world, proxy)
@@ -110,6 +114,9 @@ final class Storm {
             guard let self else { return false }
             return departureJudge.isMasterSlow && timeline.now - holdJudge.servedAt >= 2000
         }
+        world.judge.isRunning = { [unowned world] address, time in
+            world.servers.contains { $0.host.addresses.contains(address) && $0.process.isAlive && $0.startedAt <= time }
+        }
         world.judge.isHoldOver = { [weak self] in self.map { $0.holdJudge.mayRefuse(at: $0.timeline.now) } ?? false }
         page.wasCutOff = { [weak self] in
             guard let self, !self.world.judge.mayEndWebSubscription() else { return }
@@ -121,6 +128,7 @@ final class Storm {
         let client = world.clients[command.clientNumber]
         // A WebSocket reads on after its close frame, and so sees the refusal by which its waiting write is dropped.
         guard client.isOpen || reply.errorCode != "NOREPLICAS" else { return }
+        guard !patienceJudge.isEarlyRefusal(reply.errorText, of: client) else { return }
         let isDropped: Bool = command.isAnsweredAfterLeaving && reply.errorText?.contains("so it was dropped") ?? false
         guard !world.judge.exceptions.grant(.errorAfterLeaving, if: isDropped) else { return }
         holdJudge.replyArrived(reply, to: command, isBeyondClientMemory: Self.isBeyondClientMemory(reply, to: command, of: client))
@@ -144,7 +152,9 @@ final class Storm {
     private var timeline: Timeline { world.timeline }
 
     /// The kinds of decisions and holds that have occurred.
-    var occurrences: Set<String> { watchJudge.occurrences.union(departureJudge.occurrences).union(world.judge.counts.keys) }
+    var occurrences: Set<String> {
+        watchJudge.occurrences.union(departureJudge.occurrences).union(patienceJudge.occurrences).union(world.judge.counts.keys)
+    }
 
     /// Returns all that has gone wrong.
     func play() -> [String] {
@@ -164,7 +174,7 @@ final class Storm {
         world.judge.suspectsLeft = VirtualProxy.workerCount * (proxy.pool.context.routes.term - 1)
         var violations = watchJudge.violations + world.judge.verdict(on: world.clients)
         violations += holdJudge.violations + pageViolations
-        violations += departureJudge.violations
+        violations += departureJudge.violations + patienceJudge.violations
         violations += survivalJudge?.verdict() ?? []
         if failure == nil {
             for client in crowd.clients {

@@ -1,3 +1,4 @@
+import Bytes
 import RESP
 
 /// Compares what each client was told with what the servers did:
@@ -34,6 +35,8 @@ final class WriteJudge {
     /// Whether the proxy's master has a process, but has served nothing for 2 s.
     var isMasterSilent: () -> Bool = { false }
     var isHoldOver: () -> Bool = { false }
+    /// Whether one process has run at an address since a time.
+    var isRunning: (IPAddress, Int) -> Bool = { _, _ in false }
     var oldestUnansweredAt: () -> Int? = { nil }
     /// How many commands may still go without a second try.
     var suspectsLeft = 0
@@ -59,6 +62,8 @@ final class WriteJudge {
     private var lastPlaces: [Substring: Int] = [:]
     private var sentWordCount = 0
     private var writingLinks: [Link] = []
+    /// The links that have subscribed, oldest first.
+    private var subscribers: [(link: Link, server: IPAddress?, at: Int)] = []
 
     init(_ timeline: Timeline) { self.timeline = timeline }
 
@@ -68,6 +73,9 @@ final class WriteJudge {
 
     func proxySent(on wire: SocketWire, _ bytes: [UInt8]) {
         guard wire.remote.port == ModelRedis.usualPort else { return replyIsSent(wire) }
+        if bytes.count < 200, String(decoding: bytes, as: UTF8.self).contains("SUBSCRIBE"), !bytes.contains(UInt8(ascii: "_")) {
+            subscribers.append((Link(wire: wire), wire.remote.ip, timeline.now))
+        }
         // Only values, transactions and the ERROR of CLIENT UNBLOCK matter, and the watch's questions would take most of the time.
         let endsWait = bytes.suffix(7).elementsEqual("ERROR\r\n".utf8)
         guard endsWait || wire.queuedValues != nil || bytes.contains(where: { $0 == UInt8(ascii: "-") || $0 == UInt8(ascii: "M") }) else { return }
@@ -112,11 +120,25 @@ final class WriteJudge {
     }
 
     /// Returns whether the proxy may end a subscription over HTTP now, which tells its client that it may miss messages.
-    func mayEndWebSubscription() -> Bool { isHoldOver() || exceptions.grant(.lateSubscriber, if: isMasterSilent()) }
+    func mayEndWebSubscription() -> Bool { isHoldOver() || mayEndSubscription() }
+
+    private func mayEndSubscription() -> Bool {
+        exceptions.grant(.lateSubscriber, if: isMasterSilent()) || exceptions.grant(.subscriberAtSameMaster, if: hasSubscribedAtSameProcess)
+    }
+
+    /// Whether the proxy has just subscribed at a process that has outlived an earlier such link.
+    private var hasSubscribedAtSameProcess: Bool {
+        subscribers.filter { timeline.now - $0.at < 3500 }.contains { recent in
+            subscribers.contains { earlier in
+                let hasEnded = earlier.link.wire?.isOpen != true && earlier.at < recent.at
+                return hasEnded && earlier.server == recent.server && earlier.server.map { isRunning($0, earlier.at) } == true
+            }
+        }
+    }
 
     func proxyClosed(_ client: ModelClient) {
         guard client.habits.state != .webSubscription || !mayEndWebSubscription() else { return }
-        guard !exceptions.grant(.lateSubscriber, if: client.habits.state == .subscription && isMasterSilent()) else { return }
+        guard client.habits.state != .subscription || !mayEndSubscription() else { return }
         let awaited = client.unanswered.first.map { "\($0.words), sent at \($0.sentAt)" } ?? "nothing"
         violations.append("at \(timeline.now) client\(client.number) is disconnected while it awaits \(awaited)")
     }
