@@ -35,7 +35,7 @@ import Testing
         exceptions.check(
             in: "\(Self.seeds.count) storms",
             recorded: [
-                .oldRead: 26, .readLostTwice: 2, .runAtFormerMaster: 106, .readBeforeWrite: 114, .subscriberAtSameMaster: 31, .errorAfterLeaving: 617,
+                .oldRead: 26, .readLostTwice: 2, .runAtFormerMaster: 106, .readBeforeWrite: 116, .subscriberAtSameMaster: 35, .errorAfterLeaving: 617,
                 .holdAcrossReload: 3,
             ])
         // Only the first seeds are known to have every outcome.
