@@ -315,12 +315,10 @@ def test_subscriptions_in_a_pipeline_outlive_their_link(cell):
     client = cell.connect(gate)
     client.must("SET", cell.key(), "value")
     cell.home.settle()
-    client.send("SUBSCRIBE", "first")
-    client.message()
     names = [cell.key(f"channel{number}") for number in range(5)]
     with cell.lost_replies(until=lambda: cell.relays.mentions(names[0])):
         client.send_all(subscriptions_among_reads(cell, names))
-    wanted = [reply for count, name in enumerate(names, 2) for reply in (["subscribe", name, count], "value")]
+    wanted = [reply for count, name in enumerate(names, 1) for reply in (["subscribe", name, count], "value")]
     expect_equal([client.message() for _ in wanted], wanted, "the replies")
     cell.connect(gate).must("PUBLISH", names[-1], "news")
     expect_equal(client.message(), ["message", names[-1], "news"], "the message")

@@ -2,7 +2,7 @@
 
 import select
 
-from clients import HTTP, RESP, RESP2, RESP3, NoReply, is_error
+from clients import CLOSED, HTTP, RESP, RESP2, RESP3, NoReply, is_error
 from matrix import expect, expect_equal, needs_version, promise
 from processes import eventually, wait_until
 from servers import LISTENER
@@ -256,9 +256,7 @@ def test_command_does_not_overtake_a_subscription_that_waits_for_its_link(cell):
         gate.catch_up()
     finally:
         master.direct.must("CONFIG", "SET", "maxclients", limit)
-    expect_equal(subscriber.receive(), ["pong", ""], "PING")
-    publisher.must("PUBLISH", cell.key(), "news")
-    expect_equal(subscriber.message(), ["message", cell.key(), "news"], "the message")
+    expect_equal(subscriber.receive(), CLOSED, "PING behind a gap")
 
 
 @promise(CRASH, [RESP2], command=["QUIT", "RESET"])

@@ -267,6 +267,17 @@ ALLOWED = [
         same_state=True,
         page="RareDifferences.md",
     ),
+    # It can be the last that a subscriber hears before it is disconnected.
+    Inherent(
+        "If changes may have been missed, the client is told to forget all keys",
+        ALL,
+        "messages",
+        "invalidate all",
+        "nothing",
+        "(?=.*TRACKING ON).*SUBSCRIBE.*!lost-links$",
+        same_state=True,
+        page="ReloadsAndUpgrades.md",
+    ),
     Silencer("`RESET` can drop messages that were on their way", "RESET", "RareDifferences.md"),
     Respite("a `PUBLISH` right behind it can still count the ended subscription", "RESET", "RareDifferences.md"),
     SharedKey(

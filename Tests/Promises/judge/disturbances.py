@@ -57,6 +57,9 @@ class Disturbances:
     def lost_links(self):
         for server in self.home.servers:
             server.direct.transaction(["CLIENT", "KILL", "TYPE", "normal"], ["CLIENT", "KILL", "TYPE", "pubsub"])
+        # A channel can have its place at another shard.
+        for shard in self.layout.shards[1:]:
+            shard.master.direct.must("CLIENT", "KILL", "TYPE", "pubsub")
         self.gate.catch_up()
         yield
 
