@@ -16,6 +16,15 @@ static inline int mg_h2_is_request(const nghttp2_frame *frame) {
 }
 static inline int mg_h2_ends_stream(const nghttp2_frame *frame) { return (frame->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0; }
 
+// nghttp2's own limits on resets and on the frames of one head, which would end a connection before ours do. Older versions lack them.
+void nghttp2_option_set_stream_reset_rate_limit(nghttp2_option *, uint64_t, uint64_t) __attribute__((weak));
+void nghttp2_option_set_max_continuations(nghttp2_option *, size_t) __attribute__((weak));
+static inline void mg_h2_allow(nghttp2_option *option, uint64_t resets_per_second, size_t continuations) {
+    // Its seconds begin at other moments than ours.
+    if (nghttp2_option_set_stream_reset_rate_limit) nghttp2_option_set_stream_reset_rate_limit(option, 4 * resets_per_second, 2 * resets_per_second);
+    if (nghttp2_option_set_max_continuations) nghttp2_option_set_max_continuations(option, continuations);
+}
+
 // The settings that the server announces: as many streams, so large a window of each, so long a list of fields.
 static inline int mg_h2_announce(nghttp2_session *session, uint32_t streams, uint32_t window, uint32_t fields) {
     nghttp2_settings_entry entries[] = {

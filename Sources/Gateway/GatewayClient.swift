@@ -35,6 +35,9 @@ public struct GatewayClient: Sendable {
                 []
             }
         self.init(login: login, from: ClientAddress(head, in: bytes, peer: peer, rules), rules)
+        if writeRefusal == nil, rules.onlyReads(for: head) {
+            writeRefusal = .writeOfElement
+        }
         guard isMethodBound, writeRefusal == nil, head.method == .get || head.method == .head else { return }
         if rules.isReadOnlyGet {
             writeRefusal = .readOnlyMethod

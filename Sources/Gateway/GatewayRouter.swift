@@ -62,10 +62,24 @@ public struct GatewayRouter {
         command.database = rules.database
         if rules.hasWebSockets, let plan = WebSocketStart.plan(head, in: bytes, peer: peer, rules) { return plan }
         if !rules.isWebdis, head.method == .post || head.authorization != nil || rules.asksForToken {
-            if let plan = UpstashDialect.plan(head, in: bytes, body: body, peer: peer, rules, framing, into: &command) { return plan }
+            if let plan = UpstashDialect.plan(head, in: bytes, body: body, peer: peer, rules, framing, into: &command) {
+                guard case .run = plan, !command.presentation.isUpstash else { return plan }
+                return planFile(head, in: bytes, into: &command)
+            }
         }
         guard head.method != .post else { return planPost(head, in: bytes, body: body, framing, into: &command) }
         return planCommand(head, in: bytes, body: body, framing, into: &command)
+    }
+
+    /// Presents a read with a token as our own dialect does; see ``FileParameters``.
+    @inline(never) private func planFile(_ head: RequestHead, in bytes: Span<UInt8>, into command: inout GatewayCommand) -> GatewayPlan {
+        let target: Span<UInt8> = bytes.extracting(head.target)
+        do {
+            try present(&command, query: RequestTarget(target)?.query ?? 0..<0, of: target, head, in: bytes)
+        } catch let answer {
+            return .respond(answer, command.presentation.framing)
+        }
+        return .run
     }
 
     @inline(never) private func planPost(
@@ -114,8 +128,19 @@ public struct GatewayRouter {
         } else {
             try readPath(path, query: targetBytes.extracting(target.query), head, in: bytes, body: body, into: &command)
         }
-        if !target.query.isEmpty {
-            let parameters = QueryParameters(target.query, in: targetBytes)
+        try present(&command, query: target.query, of: targetBytes, head, in: bytes)
+    }
+
+    /// Applies what the query and the fields say about the answer.
+    @inline(always) private func present(
+        _ command: inout GatewayCommand, query: Range<Int>, of targetBytes: Span<UInt8>, _ head: RequestHead, in bytes: Span<UInt8>
+    ) throws(GatewayAnswer) {
+        if let value = head.ifNoneMatch { command.presentation.setOption(\.ifNoneMatch, Self.copy(value, of: bytes)) }
+        if head.hasPrecondition || head.ifNoneMatch != nil, !rules.isWebdis { try Preconditions.apply(of: head, in: bytes, to: &command) }
+        if command.presentation.format == .html || command.presentation.format == .xhtml { notePage(&command, head) }
+        if !query.isEmpty {
+            let parameters = QueryParameters(query, in: targetBytes)
+            if parameters.type != nil { notePage(&command, head) }
             let isPageAllowed = rules.allowsJSONP && !rules.doubtsPage(of: head, in: bytes)
             let allowsJSONP = isPageAllowed || (parameters.callback != nil && !head.isFromBrowser(in: bytes))
             if let answer = show(parameters, in: targetBytes, allowsJSONP: allowsJSONP, into: &command) { throw answer }
@@ -140,13 +165,13 @@ public struct GatewayRouter {
         case .post where isBodyCommand:
             let end = ByteSearch.firstIndex(of: UInt8(ascii: "?"), in: body) ?? body.count
             try CommandPath.read(body.extracting(first: end), body: nil, plusIsSpace: rules.isWebdis, into: &command)
-            if end < body.count { try QueryOptions(body.extracting((end + 1)..<body.count)).apply(to: &command) }
+            if end < body.count { try QueryOptions(body.extracting((end + 1)..<body.count)).apply(to: &command, isWebdis: rules.isWebdis) }
         case .post: try CommandPath.read(path, body: body.count > 0 && !Self.isSubscription(path) ? body : nil, into: &command)
         // Without a declared body there is nothing to store; a declared empty body is the empty string.
         case .put: try CommandPath.read(path, body: head.declaresBody ? body : nil, plusIsSpace: rules.isWebdis, into: &command)
         default: try CommandPath.read(path, body: nil, plusIsSpace: rules.isWebdis, into: &command)
         }
-        if query.count > 0 { try QueryOptions(query).apply(to: &command) }
+        if query.count > 0 { try QueryOptions(query).apply(to: &command, isWebdis: rules.isWebdis) }
         if let answer = refusal(of: &command, head, in: bytes) { throw answer }
         if command.presentation.format != .json, !rules.isWebdis, writesWithoutEnding(command, of: path) { throw .endingOfWrite }
         if command.argumentCount > 1, let subscription = SubscriptionCommand(command.arguments.span.extracting(command.name)),
@@ -163,15 +188,18 @@ public struct GatewayRouter {
         }
         if command.acceptsEvents { command.presentation.framing.isEventSource = EventStream.isOfBrowser(head, in: bytes) }
         if command.mayLast { command.sender = CommandSender(GatewayClient(head, in: bytes, peer: peer, rules, keepsLogin: true)) }
-        if let value = head.ifNoneMatch { command.presentation.setOption(\.ifNoneMatch, Self.copy(value, of: bytes)) }
+    }
+
+    @inline(never) private func notePage(_ command: inout GatewayCommand, _ head: RequestHead) {
+        guard !rules.isWebdis else { return }
+        command.presentation.setOption(\.page, head.hasFetchMetadata ? .withLinkedFiles : .selfContained)
     }
 
     /// Returns whether a write has lost an ending such as `.css`, so that `app.css` and `app.js` would be one key.
     @inline(never) private func writesWithoutEnding(_ command: GatewayCommand, of path: Span<UInt8>) -> Bool {
         let endsInArgument: Bool = isBodyCommand || path.count > 1 && ByteSearch.firstIndex(of: UInt8(ascii: "/"), in: path, from: 1) != nil
-        guard command.presentation.format.isOnlyContentType, endsInArgument, let first = command.firstArgument else { return false }
-        let name: Span<UInt8> = command.arguments.span.extracting(command.name)
-        return !ReadingCommand.isNamed(name, command.arguments.span.extracting(first)) && SubscriptionCommand(name) == nil
+        guard command.presentation.format.isOnlyContentType, endsInArgument, command.firstArgument != nil else { return false }
+        return !command.onlyReads && SubscriptionCommand(command.arguments.span.extracting(command.name)) == nil
     }
 
     /// Returns whether a path names SUBSCRIBE or PSUBSCRIBE. Some clients send a meaningless body with them.
@@ -181,7 +209,7 @@ public struct GatewayRouter {
 
     /// Returns why the command may not run for this client; nil if it may. In that case its Redis user is set.
     @inline(__always) private func refusal(of command: inout GatewayCommand, _ head: RequestHead, in bytes: Span<UInt8>) -> GatewayAnswer? {
-        guard !rules.isOpen || head.hidesPage else {
+        guard !rules.isOpen || head.hidesPage || head.isForElement else {
             return CommandGate.refusalOfAnybody(command.arguments.span, name: command.name, firstArgument: command.firstArgument, rules)
         }
         return refusalByRules(of: &command, head, in: bytes)
@@ -205,7 +233,8 @@ public struct GatewayRouter {
         _ parameters: QueryParameters, in target: Span<UInt8>, allowsJSONP: Bool, into command: inout GatewayCommand
     ) -> GatewayAnswer? {
         if let type = parameters.type {
-            command.presentation.format = .plainText
+            // Without the ending `.txt`, the elements are the parts of a file.
+            if command.presentation.format != .plainText { command.presentation.format = .binary }
             command.presentation.setOption(\.contentType, rules.isWebdis ? Self.copy(type, of: target) : QueryText.mediaType(target.extracting(type)))
         }
         if let separator = parameters.separator { command.presentation.setOption(\.separator, text(separator, of: target)) }

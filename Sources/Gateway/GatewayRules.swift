@@ -191,6 +191,12 @@ public final class GatewayRules: Sendable {
         head.hidesPage && guardsAgainstPages && !(asksForLogin && BearerToken.place(head, in: bytes) != nil)
     }
 
+    /// Returns whether the request may come from markup that anybody has written: in a stored page, or in a comment on a listed one.
+    func onlyReads(for head: RequestHead) -> Bool {
+        let isOwnForm: Bool = !head.isOfOtherOrigin && head.method == .post
+        return head.isForElement && !isOwnForm && guardsAgainstPages && !isWebdis
+    }
+
     /// Returns whether every login has the same rights under both rules.
     public func hasSameRights(as other: GatewayRules) -> Bool {
         access == other.access && credentials == other.credentials && token == other.token && readOnlyToken == other.readOnlyToken

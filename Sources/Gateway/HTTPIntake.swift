@@ -312,7 +312,7 @@ public struct HTTPIntake {
         {
             return .misdirected
         }
-        return rules.guardsAgainstPages && rules.origins.refuse(head, in: bytes) ? .foreignPage : nil
+        return rules.guardsAgainstPages && rules.origins.refuse(head, in: bytes, servesElements: !rules.isWebdis) ? .foreignPage : nil
     }
 
     /// Returns who sends a request. The password is a part of the login, so that nobody can use up another's rate.

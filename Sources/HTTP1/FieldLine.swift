@@ -69,7 +69,14 @@ extension RequestHead {
             signs.insert(.fetchSite)
             // Any other value means a page of another origin.
             let site = bytes.extracting(value)
-            if !ASCII.equalsIgnoringCase(site, "same-origin"), !ASCII.equalsIgnoringCase(site, "none") { isOfOtherOrigin = true }
+            if ASCII.equalsIgnoringCase(site, "same-origin") {
+                signs.insert(.ownPage)
+            } else if !ASCII.equalsIgnoringCase(site, "none") {
+                isOfOtherOrigin = true
+            }
+        case 8 where ASCII.equalsIgnoringCase(name, "if-match"), 13 where ASCII.equalsIgnoringCase(name, "content-range"),
+            19 where ASCII.equalsIgnoringCase(name, "if-unmodified-since"):
+            hasPrecondition = true
         case 17 where ASCII.equalsIgnoringCase(name, "transfer-encoding"):
             return takeTransferEncoding(value, in: bytes)
         default: signs.formUnion(SenderSigns(name, value: bytes.extracting(value)))

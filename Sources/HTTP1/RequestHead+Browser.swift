@@ -11,7 +11,14 @@ extension RequestHead {
     public var isSurelyFromBrowser: Bool { !signs.isDisjoint(with: [.browserAgent, .fetchSite, .referrer]) }
 
     /// Whether a browser does not say which page has sent the request. Any page can cause that at a plain address other than loopback.
-    public var hidesPage: Bool { signs.subtracting([.forwarded, .relayed]) == .browserAgent && origin == nil }
+    public var hidesPage: Bool { signs.subtracting([.forwarded, .relayed, .element]) == .browserAgent && origin == nil }
+
+    /// Whether the browser tells what each request is for. It does so over HTTPS and at loopback.
+    public var hasFetchMetadata: Bool { signs.contains(.fetchSite) }
+    public var hasReferrer: Bool { signs.contains(.referrer) }
+
+    /// Whether a page asks as it can without a script of its own origin: another one without CORS, or this one for a link or an image.
+    public var isForElement: Bool { isOfOtherOrigin ? origin == nil : signs.isSuperset(of: [.ownPage, .element]) }
 
     /// Returns whether a browser may have sent the request. Some libraries state an origin or a purpose too.
     ///

@@ -43,6 +43,8 @@ public struct RequestHead: Equatable, Sendable {
     /// Whether a browser states in `Sec-Fetch-Site` that a page of another origin sent the request, even one of the same site.
     /// Source: https://www.w3.org/TR/fetch-metadata/
     public internal(set) var isOfOtherOrigin = false
+    /// Whether there is an `If-Match`, an `If-Unmodified-Since` or a `Content-Range`.
+    public internal(set) var hasPrecondition: Bool = false
     var signs: SenderSigns = []
     /// The range of the field lines.
     public internal(set) var fieldLines = 0..<0
@@ -95,6 +97,7 @@ public struct RequestHead: Equatable, Sendable {
         hasUnknownCoding = other.hasUnknownCoding
         expects100 = other.expects100
         isOfOtherOrigin = other.isOfOtherOrigin
+        hasPrecondition = other.hasPrecondition
         signs = other.signs
         fieldLines = (other.fieldLines.lowerBound &+ distance)..<(other.fieldLines.upperBound &+ distance)
         _host = other._host.moved(by: distance)

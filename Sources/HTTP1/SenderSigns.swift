@@ -12,6 +12,10 @@ struct SenderSigns: OptionSet, Sendable {
     static let referrer: SenderSigns = SenderSigns(rawValue: 8)
     /// A proxy does not name its client. The sidecars of a mesh mark a client's own requests so too.
     static let relayed: SenderSigns = SenderSigns(rawValue: 16)
+    /// A page of the same origin has sent it.
+    static let ownPage: SenderSigns = SenderSigns(rawValue: 32)
+    /// It is for a link, an image or something else that a page can ask for without a script.
+    static let element: SenderSigns = SenderSigns(rawValue: 64)
 }
 
 extension SenderSigns {
@@ -26,6 +30,11 @@ extension SenderSigns {
             16 where ASCII.equalsIgnoringCase(name, "cf-connecting-ip"),
             24 where ASCII.equalsIgnoringCase(name, "x-envoy-external-address"):
             self = .forwarded
+        case 14 where ASCII.equalsIgnoringCase(name, "sec-fetch-dest") && !value.spells("empty") && !value.spells("script"),
+            // A prefetch has the destination of a script's request.
+            11 where ASCII.equalsIgnoringCase(name, "sec-purpose"), 7 where ASCII.equalsIgnoringCase(name, "purpose"),
+            5 where ASCII.equalsIgnoringCase(name, "x-moz"):
+            self = .element
         case 3 where ASCII.equalsIgnoringCase(name, "via"), 13... where ASCII.beginsIgnoringCase(name, with: "x-forwarded-"): self = .relayed
         default: self = []
         }

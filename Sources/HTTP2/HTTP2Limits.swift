@@ -17,6 +17,10 @@ public struct HTTP2Limits: Sendable {
 
     /// Most streams reset per second by either side. A client that cancels all the streams it may have open stays below this.
     var resetsMax: Int { min(max(200, 2 * streamsMax), 2000) }
+    /// The size of a head that clients are told. nghttp2 ends the connection at a single field of more than 64 KB.
+    var announcedHeadBytes: Int { min(head.headBytesMax, 64 << 10) }
+    /// Enough frames of 16 KB for a head that is only refused.
+    var continuationsMax: Int { max(8, (Self.excessiveHeads * head.headBytesMax) >> 14) }
     /// The connection ends if a request's fields exceed their limit by this factor. Up to then the request is only refused.
     static let excessiveHeads = 8
     /// Frames that a client may send in answer to one with body bytes: for the stream's window and for the connection's.

@@ -24,7 +24,7 @@ public final class HTTP2Session {
         }
         self.session = session
         mg_h2_announce(
-            session, UInt32(clamping: limits.streamsMax), UInt32(clamping: limits.streamWindowBytes), UInt32(clamping: limits.head.headBytesMax))
+            session, UInt32(clamping: limits.streamsMax), UInt32(clamping: limits.streamWindowBytes), UInt32(clamping: limits.announcedHeadBytes))
         nghttp2_session_set_local_window_size(session, 0, 0, Int32(clamping: limits.connectionWindowBytes))
     }
 

@@ -22,6 +22,7 @@ enum SessionCallbacks {
         // Windows reopen when the bytes are processed, not when they are received.
         nghttp2_option_set_no_auto_window_update(option, 1)
         nghttp2_option_set_no_closed_streams(option, 1)
+        mg_h2_allow(option, UInt64(state.pointee.limits.resetsMax), state.pointee.limits.continuationsMax)
         // Without this, frames of unknown types would be skipped without being counted.
         for type in firstUnknownType...UInt8.max { nghttp2_option_set_user_recv_extension_type(option, type) }
         setFrameCallbacks(callbacks)

@@ -533,7 +533,9 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     /// Sends frames or events, which the client cannot slow down by asking for less. One that does not read them is disconnected, at no cost to
     /// the others.
-    func sendUnrequested(_ bytes: [UInt8]) {
+    ///
+    /// - Parameter isPaced: whether they were fetched only because the client had room, so that no limit applies.
+    func sendUnrequested(_ bytes: [UInt8], isPaced: Bool = false) {
         guard let socket else { return }
         let heldCount = unfinished?.replies?.holdWhileSending(bytes)
         if heldCount == nil {
@@ -541,7 +543,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             context.countBytes(bytes.count, to: owner)
             bytes.withUnsafeBytes(socket.sendSoon)
         }
-        if socket.unsentBytes + (heldCount ?? 0) > context.outputLimitBytes { close(.outputLimit) }
+        if !isPaced, socket.unsentBytes + (heldCount ?? 0) > context.outputLimitBytes { close(.outputLimit) }
     }
 
     // MARK: Waiting, and time

@@ -74,7 +74,7 @@ final class UnfinishedWork {
     var heldBytes: Int {
         let arriving = input.capacity + (plannedBytes ?? 0) + (webSocket?.messageBytes ?? 0)
         let waiting = backlog.all.reduce(returned?.heldBytes ?? 0) { $0 + $1.heldBytes }
-        return arriving + waiting + (replies?.heldBytes ?? 0)
+        return arriving + waiting + (replies?.heldBytes ?? 0) + (stream?.heldBytes ?? 0)
     }
 
     /// The framing of the response to the next request, if nothing of that request has run.

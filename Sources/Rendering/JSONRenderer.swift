@@ -27,6 +27,7 @@ public enum JSONRenderer {
             return .unrenderable
         }
         output.append(UInt8(ascii: "}"))
-        return writer.replaced ? .renderedWithReplacements : .rendered
+        guard writer.replaced else { return .rendered }
+        return rules.isWebdis ? .renderedWithReplacements : .renderedWithEscapes
     }
 }

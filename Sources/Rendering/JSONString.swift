@@ -5,6 +5,9 @@ public enum JSONString {
     /// Appends `bytes` quoted and escaped. Invalid UTF-8 is replaced.
     public static func append(bytes: Span<UInt8>, to output: inout [UInt8]) { _ = JSONText.appendQuoted(bytes, to: &output) }
 
+    /// Does the same for a value of Redis, and keeps its bytes; see ``JSONText``.
+    public static func append(value: Span<UInt8>, to output: inout [UInt8]) { _ = JSONText.appendQuoted(value, keepsBytes: true, to: &output) }
+
     /// Appends `text` quoted and escaped.
     public static func append(_ text: String, to output: inout [UInt8]) {
         _ = JSONText.appendQuoted(Array(text.utf8).span, to: &output)

@@ -2,6 +2,7 @@ import Bytes
 
 /// Escapes text for JSON strings in the way of Webdis: `\b \f \n \r \t \" \\`, other control characters as `\u001F` with
 /// upper-case digits, and everything else as raw UTF-8. Invalid UTF-8 becomes U+FFFD, one for each maximal invalid part.
+/// If bytes are to be kept, each of those becomes half a surrogate pair instead, `\uDC80` to `\uDCFF`, as in PEP 383.
 ///
 /// Validation and escaping take one pass. Eight clean bytes cost a few instructions; otherwise each byte costs one table lookup,
 /// and only bytes above 127 are decoded.
@@ -11,8 +12,8 @@ public enum JSONText {
     /// Most output bytes for one input byte.
     private static let expansionMax = 6
 
-    /// Appends `text` without quotes. Returns whether anything had to be replaced.
-    static func append(_ text: Span<UInt8>, to output: inout [UInt8]) -> Bool {
+    /// Appends `text` without quotes. Returns whether any of it was no UTF-8.
+    static func append(_ text: Span<UInt8>, keepsBytes: Bool = false, to output: inout [UInt8]) -> Bool {
         text.withUnsafeBytes { source in
             var index = cleanEnd(source, from: 0)
             output.append(contentsOf: source[..<index])
@@ -24,7 +25,7 @@ public enum JSONText {
                 output.append(addingCapacity: capacity) { target in
                     target.withUnsafeMutableBufferPointer { buffer, count in
                         guard let base = buffer.baseAddress else { return }
-                        let done = escape(source, from: index, to: end, into: UnsafeMutableRawPointer(base + count))
+                        let done = escape(source, from: index, to: end, keepsBytes: keepsBytes, into: UnsafeMutableRawPointer(base + count))
                         index = done.index
                         count &+= done.written
                         replaced = replaced || done.replaced
@@ -35,10 +36,10 @@ public enum JSONText {
         }
     }
 
-    /// Appends `text` with quotes. Returns whether anything had to be replaced.
-    static func appendQuoted(_ text: Span<UInt8>, to output: inout [UInt8]) -> Bool {
+    /// Appends `text` with quotes. Returns whether any of it was no UTF-8.
+    static func appendQuoted(_ text: Span<UInt8>, keepsBytes: Bool = false, to output: inout [UInt8]) -> Bool {
         output.append(UInt8(ascii: "\""))
-        let replaced = append(text, to: &output)
+        let replaced = append(text, keepsBytes: keepsBytes, to: &output)
         output.append(UInt8(ascii: "\""))
         return replaced
     }
@@ -95,7 +96,7 @@ public enum JSONText {
     ///
     /// This is one loop with local variables and plain pointers. With closures and buffers it would take five times as long.
     private static func escape(
-        _ source: UnsafeRawBufferPointer, from start: Int, to end: Int, into target: UnsafeMutableRawPointer
+        _ source: UnsafeRawBufferPointer, from start: Int, to end: Int, keepsBytes: Bool, into target: UnsafeMutableRawPointer
     ) -> (index: Int, written: Int, replaced: Bool) {
         guard let bytes = source.baseAddress else { return (end, 0, false) }
         return escapes.withUnsafeBufferPointer { table in
@@ -131,6 +132,12 @@ public enum JSONText {
                         for offset in 0..<length {
                             output.storeBytes(of: bytes.load(fromByteOffset: index &+ offset, as: UInt8.self), toByteOffset: offset, as: UInt8.self)
                         }
+                    } else if keepsBytes {
+                        output.storeBytes(of: halfSurrogate(of: byte).littleEndian, as: UInt64.self)
+                        replaced = true
+                        output += 6
+                        index &+= 1
+                        continue
                     } else {
                         // EF BF BD, lowest byte first.
                         output.storeBytes(of: UInt32(0x00BD_BFEF).littleEndian, as: UInt32.self)
@@ -142,6 +149,12 @@ public enum JSONText {
             }
             return (index, UnsafeRawPointer(output) - UnsafeRawPointer(target), replaced)
         }
+    }
+
+    /// Returns `\uDC` and the two digits of `byte`, first byte lowest.
+    private static func halfSurrogate(of byte: UInt8) -> UInt64 {
+        func digit(_ value: UInt8) -> UInt64 { UInt64(value < 10 ? 0x30 + value : 0x41 + value - 10) }
+        return digit(byte & 0xF) << 40 | digit(byte >> 4) << 32 | 0x4344_755C
     }
 
     /// For each ASCII byte, its escaped form in the low bytes, first byte lowest, and the length of that form in the top byte.

@@ -54,7 +54,7 @@ struct JSONWriter: JSONListWriter {
 
     /// Writes text that is never encoded in base64: the command's name, a status, an error, or a number that JSON cannot express.
     @inline(__always) mutating func text(_ text: Span<UInt8>, to output: inout [UInt8]) {
-        if JSONText.appendQuoted(text, to: &output) { replaced = true }
+        if JSONText.appendQuoted(text, keepsBytes: !rules.isWebdis, to: &output) { replaced = true }
     }
 
     mutating func value(_ token: ReplyToken, in bytes: Span<UInt8>, depth: Int, to output: inout [UInt8]) -> Bool {

@@ -6,7 +6,7 @@ public enum RenderCost {
     public static func bytesMax(_ reply: Span<UInt8>, _ renderer: RenderFormat.Renderer) -> Int {
         let costs =
             switch renderer {
-            case .json: json
+            case .json: UTF8Scan.isValid(reply) ? json : binaryJSON
             case .xml: xml
             case .raw, .text: once
             case .messagePack: twice
@@ -17,17 +17,18 @@ public enum RenderCost {
         return 256 + (renderer == .json ? max(total, reply.count / 3 * 4) : total)
     }
 
-    /// Control characters become `\\u0000`, quotes and backslashes are escaped, and invalid UTF-8 becomes U+FFFD. A null is
-    /// longer than on the wire.
+    /// Control characters become `\\u0000`, quotes and backslashes are escaped. A null is longer than on the wire.
     private static let json = table { byte in
         switch byte {
         case ASCII.carriageReturn: 8
         case ASCII.lineFeed, UInt8(ascii: "\""), UInt8(ascii: "\\"): 2
         case ..<0x20, 0x7F: 6
-        case 0x80...: 3
         default: 1
         }
     }
+
+    /// A byte that is no UTF-8 becomes `\\uDC80`.
+    private static let binaryJSON: [UInt8] = table { $0 < 0x80 ? json[Int($0)] : 6 }
 
     /// Some characters become entities, and each element has tags, which are charged to the end of its line.
     private static let xml = table { byte in

@@ -91,8 +91,14 @@ public enum RenderOutcome: Equatable, Sendable {
     case rendered
     /// Rendered, with U+FFFD in place of invalid UTF-8.
     case renderedWithReplacements
+    /// Rendered, with the escapes `\uDC80` to `\uDCFF` for the bytes that are no UTF-8. Nothing is lost, but many parsers replace them.
+    case renderedWithEscapes
+    /// Rendered, but an element contains the separator.
+    case renderedAmbiguously
     /// Nothing was appended: the reply is nil, which this format cannot express. The HTTP status is 404.
     case missing
     /// Nothing was appended: the bytes are not a complete reply, or are nested deeper than ``ReplyNesting/depthMax``.
     case unrenderable
+
+    public var isRendered: Bool { self != .missing && self != .unrenderable }
 }

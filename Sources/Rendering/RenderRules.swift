@@ -7,12 +7,13 @@ public struct RenderRules: Equatable, Sendable {
     /// | format | ours | Webdis's |
     /// |---|---|---|
     /// | `.xml` | a document with types, ``XMLRenderer`` | text, like the other text formats: ``RenderFormat/renderer(_:)`` |
+    /// | text, a nil element | an empty place | neither text nor separator: `MGET a none b` with `,` is `1,2` |
+    /// | JSON, bytes that are no UTF-8 | escapes: ``JSONText`` | U+FFFD |
     /// | JSON, an error within an aggregate | `[false,"ERR …"]` | `null` |
     /// | MessagePack, an error within an aggregate | `[false,"ERR …"]` | nil |
     /// | `.raw`, the protocol | the upstream's | RESP2, the only one that Webdis's clients know |
     /// | `.raw`, an integer in a flat array | `:5` | a bulk string, `$1 5`: ``WebdisRaw`` |
     ///
-    /// The text formats are the same in both: a nil element has neither text nor separator, but counts for the next separator.
     /// Webdis's bugs are not reproduced for anybody (64-bit integers cut, elements lost or nil, text cut at NUL or dropped for
     /// not being UTF-8, INFO's headings joined to keys, maps announced with wrong counts).
     public var isWebdis: Bool

@@ -5,13 +5,28 @@ import RESP
 /// as `+OK`, an error as `-ERR …`, and an aggregate as its elements in order, however nested. Within an aggregate a status is
 /// only its text, as in JSON.
 ///
-/// The separator precedes every element but the first. A nil element has neither text nor separator, but it counts, as in Webdis:
-/// `MGET none a b` with `,` becomes `,1,2`. For a nil reply the result is ``RenderOutcome/missing``.
+/// The separator precedes every element but the first, so a nil element leaves an empty place. For a nil reply the result is
+/// ``RenderOutcome/missing``.
 public enum TextRenderer {
+    /// Appends the text of `reply`, with each element on a line of its own. The result tells if an element has several lines.
+    public static func appendLines(_ reply: Span<UInt8>, to output: inout [UInt8]) -> RenderOutcome {
+        var writer: TextWriter = TextWriter(keepsPlaces: true, findsLineBreaks: true)
+        let outcome: RenderOutcome = append(reply, separator: lineBreak.span, by: &writer, to: &output)
+        return outcome == .rendered && writer.hasLineBreak ? .renderedAmbiguously : outcome
+    }
+
     /// Appends the text of `reply`, with `separator` between elements.
-    public static func append(_ reply: Span<UInt8>, separator: Span<UInt8>, to output: inout [UInt8]) -> RenderOutcome {
+    public static func append(_ reply: Span<UInt8>, separator: Span<UInt8>, rules: RenderRules = RenderRules(), to output: inout [UInt8])
+        -> RenderOutcome
+    {
+        var writer: TextWriter = TextWriter(keepsPlaces: !rules.isWebdis, findsLineBreaks: false)
+        return append(reply, separator: separator, by: &writer, to: &output)
+    }
+
+    private static let lineBreak: [UInt8] = [ASCII.lineFeed]
+
+    private static func append(_ reply: Span<UInt8>, separator: Span<UInt8>, by writer: inout TextWriter, to output: inout [UInt8]) -> RenderOutcome {
         let start = output.count
-        var writer = TextWriter()
         guard let token = writer.reader.nextValue(in: reply, depth: 0) else { return .unrenderable }
         if token.isNil { return .missing }
         guard writer.value(token, in: reply, separator: separator, depth: 0, to: &output) else {
@@ -26,6 +41,15 @@ private struct TextWriter {
     var reader = ReplyReader()
     /// Number of elements so far at any depth, including nil ones.
     private var elementCount = 0
+    /// Whether a nil element has a separator.
+    private let keepsPlaces: Bool
+    private let findsLineBreaks: Bool
+    private(set) var hasLineBreak: Bool = false
+
+    init(keepsPlaces: Bool, findsLineBreaks: Bool) {
+        self.keepsPlaces = keepsPlaces
+        self.findsLineBreaks = findsLineBreaks
+    }
 
     mutating func value(
         _ token: ReplyToken, in bytes: Span<UInt8>, separator: Span<UInt8>, depth: Int, to output: inout [UInt8]
@@ -41,13 +65,18 @@ private struct TextWriter {
                 }
             }
         }
-        if elementCount > 0, !token.isNil { output.append(separator) }
+        if elementCount > 0, keepsPlaces || !token.isNil { output.append(separator) }
         elementCount &+= 1
         if depth > 0, case .simpleString(let range) = token {
             output.append(bytes, in: range)
             return true
         }
-        return scalar(token, in: bytes, to: &output)
+        let start: Int = output.count
+        guard scalar(token, in: bytes, to: &output) else { return false }
+        if findsLineBreaks, depth > 0, ByteSearch.firstIndex(of: ASCII.lineFeed, in: output.span, from: start) != nil {
+            hasLineBreak = true
+        }
+        return true
     }
 
     private mutating func scalar(_ token: ReplyToken, in bytes: Span<UInt8>, to output: inout [UInt8]) -> Bool {

@@ -1,8 +1,8 @@
 import Bytes
 import RESP
 
-/// Renders a reply as XML. A string is a stored document and is sent unchanged; any other reply becomes a document that preserves
-/// types and nesting:
+/// Renders a reply as XML. A string that begins with `<` is a stored document and is sent unchanged; any other reply becomes a document that
+/// preserves types and nesting:
 ///
 /// ```
 /// <?xml version="1.0" encoding="UTF-8"?><reply command="LRANGE"><array><string>a</string><integer>5</integer><nil/></array></reply>
@@ -17,26 +17,37 @@ public enum XMLRenderer {
         var writer = XMLWriter()
         guard let token = writer.reader.nextValue(in: reply, depth: 0) else { return .unrenderable }
         if token.isNil { return .missing }
-        let isWhole: Bool
+        var ahead: ReplyReader = writer.reader
         switch token {
-        case .bulkString(let range), .verbatimString(_, let range):
+        case .bulkString(let range) where isDocument(reply.extracting(range)),
+            .verbatimString(_, let range) where isDocument(reply.extracting(range)):
             output.append(reply, in: range)
-            isWhole = true
+            return .rendered
         case .streamedString:
-            if let joined = writer.reader.streamedString(in: reply) {
-                output.append(joined.span)
-                isWhole = true
-            } else {
-                isWhole = false
-            }
-        default:
-            output.append("<?xml version=\"1.0\" encoding=\"UTF-8\"?><reply command" as StaticString)
-            appendName(name, to: &output)
-            isWhole = writer.value(token, in: reply, depth: 0, to: &output)
-            output.append("</reply>" as StaticString)
+            guard let joined = ahead.streamedString(in: reply), isDocument(joined.span) else { break }
+            output.append(joined.span)
+            return .rendered
+        default: break
         }
-        if !isWhole { output.removeSubrange(start...) }
-        return isWhole ? .rendered : .unrenderable
+        output.append("<?xml version=\"1.0\" encoding=\"UTF-8\"?><reply command" as StaticString)
+        appendName(name, to: &output)
+        guard writer.value(token, in: reply, depth: 0, to: &output) else {
+            output.removeSubrange(start...)
+            return .unrenderable
+        }
+        output.append("</reply>" as StaticString)
+        return .rendered
+    }
+
+    /// Returns whether `text` begins with `<`. A saved file may have a byte order mark or white space before that.
+    private static func isDocument(_ text: Span<UInt8>) -> Bool {
+        let head: [UInt8] = [UInt8](text.extracting(first: 4))
+        let opening: UInt8 = UInt8(ascii: "<")
+        if head == [0xFF, 0xFE, opening, 0] || head == [0xFE, 0xFF, 0, opening] { return true }
+        for index in (text.begins(with: "\u{FEFF}") ? 3 : 0)..<text.count where !" \t\r\n".utf8.contains(text[index]) {
+            return text[index] == opening
+        }
+        return false
     }
 
     private static func appendName(_ name: Span<UInt8>, to output: inout [UInt8]) {

@@ -272,10 +272,26 @@ def test_page_listens_to_more_than_six_streams_by_http2(browser, redis, gateway,
     listen(browser, redis, HERE % plain, 6)
 
 
-def test_stored_page_is_no_page_of_the_gateway(browser, redis, gateway):
-    redis.command('SET', 'page', '<script>fetch("/SET/stored:script/1")</script><img src="/SET/stored:picture/1"><form action="/SET/stored:form/1"><input type="submit"></form>')
+def test_stored_page_shows_its_style_and_image_and_writes_nothing(browser, redis, gateway):
+    redis.command('SET', 'style', 'p { color: rgb(1, 2, 3) }')
+    redis.command('SET', 'logo', '<svg xmlns="http://www.w3.org/2000/svg" width="7" height="7"/>')
+    redis.command('SET', 'page', '<link rel="stylesheet" href="style.css"><p style="width: 5px">x</p><img src="logo?type=image/svg%2Bxml">'
+                                 '<script>fetch("/SET/stored:script/1")</script><img src="/SET/stored:picture/1"><link rel="stylesheet" href="/SET/stored:style/1">'
+                                 '<img src="/SET/stored:secretly/1" referrerpolicy="no-referrer" crossorigin><a href="/SET/stored:link/1">x</a>')
     session, context = browser.open('%s/GET/page.html' % (HERE % gateway('--http-jsonp', 'true')))
-    origin = browser.evaluate(session, 'self.origin')
+    style = 'getComputedStyle(document.querySelector("p"))'
+    shown = browser.evaluate(session, '[%s.color, %s.width, document.images[0].naturalWidth]' % (style, style))
+    browser.evaluate(session, 'document.links[0].click()')
     time.sleep(1)
     browser.close(context)
-    assert (origin, redis.command('KEYS', 'stored:*')) == ('null', [])
+    assert (shown, redis.command('KEYS', 'stored:*')) == (['rgb(1, 2, 3)', '5px', 7], [])
+
+
+def test_listed_page_shows_an_image(browser, redis, gateway):
+    other = free_port()
+    redis.command('SET', 'logo', '<svg xmlns="http://www.w3.org/2000/svg" width="7" height="7"/>')
+    image = '<img src="%s/GET/logo?type=image/svg%%2Bxml">' % (HERE % gateway('--http-cors-origins', HERE % other))
+    session, context = browser.open(HERE % other + '/page', image)
+    width = browser.evaluate(session, 'document.images[0].naturalWidth')
+    browser.close(context)
+    assert width == 7

@@ -179,12 +179,9 @@ import Testing
         #expect(response.body == "")
     }
 
-    @Test("with another ETag, or a method other than GET, the body is sent")
+    @Test("with another ETag, the body is sent")
     func modified() throws {
         #expect(try get("/GET/k", rules, fields: "If-None-Match: \"x\"\r\n").command.response(to: "$1\r\nv\r\n", rules).hasPrefix("HTTP/1.1 200"))
-        #expect(
-            try send("PUT", "/SET/k", body: "v", rules, fields: "If-None-Match: *\r\n").command.response(to: "+OK\r\n", rules).hasPrefix(
-                "HTTP/1.1 200"))
         let long = try get("/GET/k.raw", rules).command.response(to: "$1000\r\n\(String(repeating: "x", count: 1000))\r\n", rules)
         #expect(!long.contains("ETag"))
         #expect(long.contains("\r\nContent-Length: 1009\r\n"))

@@ -66,11 +66,11 @@ import Testing
         #expect(response.body == "")
     }
 
-    @Test("a value that is not UTF-8 is marked as changed in JSON only")
+    @Test("a value that is not UTF-8 is escaped and marked in the JSON of a pop")
     func replaced() throws {
         let reply = Array("$3\r\na".utf8) + [0xFF] + Array("b\r\n".utf8)
-        let json = try get("/GET/k").command.response(to: reply)
-        #expect(json.contains("\r\nX-Mastergate-Encoding: utf-8-replaced\r\nContent-Length: 15\r\n\r\n{\"GET\":\"a\u{FFFD}b\"}"))
+        let json = try get("/LPOP/k").command.response(to: reply)
+        #expect(json.contains("\r\nX-Mastergate-Encoding: utf-8-escaped\r\nContent-Length: 19\r\n\r\n{\"LPOP\":\"a\\uDCFFb\"}"))
         #expect(try !get("/GET/k.txt").command.response(to: reply).contains("X-Mastergate"))
     }
 

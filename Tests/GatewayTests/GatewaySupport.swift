@@ -70,7 +70,7 @@ extension GatewayCommand {
     var framing: ResponseFraming { presentation.framing }
     private var options: PresentationOptions.Values { presentation.options?.values ?? PresentationOptions.Values() }
     var contentType: [UInt8]? { options.contentType }
-    var separator: [UInt8] { options.separator }
+    var separator: [UInt8] { options.separator ?? [] }
     var filename: [UInt8]? {
         get { options.filename }
         set { presentation.setOption(\.filename, newValue) }

@@ -268,7 +268,8 @@ private func taken(_ request: String, _ rules: GatewayRules, from peer: String?,
             return try get(target, rules, fields: fields).command.response(to: "$1\r\nv\r\n", rules)
         }
         for text in [try response([]), try response(["*"]), try response(["http://a"], "Origin: http://a\r\n")] {
-            #expect(text.contains("\r\nContent-Security-Policy: sandbox; default-src 'none'\r\n"))
+            let inline = target.hasSuffix("html") ? "; style-src 'unsafe-inline'; img-src data:; font-src data:" : ""
+            #expect(text.contains("\r\nContent-Security-Policy: sandbox; default-src 'none'\(inline)\r\n"))
         }
         #expect(try response([]).contains("\r\nCross-Origin-Resource-Policy: same-origin\r\n"))
         #expect(try response(["http://a"]).contains("\r\nCross-Origin-Resource-Policy: same-origin\r\n"))

@@ -18,6 +18,17 @@ import Testing
         #expect(world.requests.count <= 201)
     }
 
+    @Test("nghttp2 tolerates as many cancelled requests as our own limit does")
+    func cancellationsWithinTheLimit() throws {
+        let world = try SessionWorld { $0.streamsMax = 1000 }
+        for number in 0..<1900 {
+            world.now = number / 950 * 1000
+            let stream = Int32(2 * number + 1)
+            world.send(HTTP2Frame.request(stream, "/x") + HTTP2Frame.reset(stream))
+        }
+        #expect(!world.session.isOver)
+    }
+
     @Test("requests that the server must reset end the connection (CVE-2025-8671)")
     func provokedResets() throws {
         let world = try SessionWorld()

@@ -64,28 +64,33 @@ indirect enum JSONTree: Equatable, Sendable {
 
     private static func string(_ rest: inout Rest) -> String? {
         guard rest.popFirst() == "\"" else { return nil }
-        var text = String.UnicodeScalarView()
+        var text: [UInt8] = []
         while let scalar = rest.popFirst() {
             switch scalar {
-            case "\"": return String(text)
+            case "\"": return String(decoding: text, as: UTF8.self)
             case "\\":
                 switch rest.popFirst() {
-                case "b": text.append("\u{8}")
-                case "f": text.append("\u{C}")
-                case "n": text.append("\n")
-                case "r": text.append("\r")
-                case "t": text.append("\t")
+                case "b": text.append(8)
+                case "f": text.append(12)
+                case "n": text.append(10)
+                case "r": text.append(13)
+                case "t": text.append(9)
                 case "u":
                     let digits = String(String.UnicodeScalarView(rest.prefix(4)))
-                    guard digits.count == 4, let unit = UInt32(digits, radix: 16), let escaped = Unicode.Scalar(unit) else { return nil }
+                    guard digits.count == 4, let unit = UInt32(digits, radix: 16) else { return nil }
                     rest.removeFirst(4)
-                    text.append(escaped)
-                case let other? where "\"\\/".unicodeScalars.contains(other): text.append(other)
+                    if let escaped = Unicode.Scalar(unit) {
+                        text += escaped.utf8
+                    } else {
+                        guard (0xDC80...0xDCFF).contains(unit) else { return nil }
+                        text.append(UInt8(unit - 0xDC00))
+                    }
+                case let other? where "\"\\/".unicodeScalars.contains(other): text += other.utf8
                 default: return nil
                 }
             default:
                 guard scalar.value >= 32 else { return nil }
-                text.append(scalar)
+                text += scalar.utf8
             }
         }
         return nil

@@ -65,11 +65,11 @@ private func shaped(_ command: String, _ reply: Element, rules: RenderRules = Re
         #expect(shaped("XRANGE", .list([.list(["1-1", .list(many)])])).contains(#""f7":["7","507"],"#))
     }
 
-    @Test("field values that are not UTF-8 are replaced, not lost")
+    @Test("field values that are not UTF-8 are escaped")
     func broken() {
         let reply = Array("*1\r\n*2\r\n$3\r\n1-1\r\n*2\r\n$1\r\nf\r\n$1\r\n".utf8) + [0xFF] + Array("\r\n".utf8)
-        #expect(json(reply, command: "XRANGE").text == "{\"XRANGE\":[{\"id\":\"1-1\",\"msg\":{\"f\":\"\u{FFFD}\"}}]}")
-        #expect(json(reply, command: "XRANGE").outcome == .renderedWithReplacements)
+        #expect(json(reply, command: "XRANGE").text == "{\"XRANGE\":[{\"id\":\"1-1\",\"msg\":{\"f\":\"\\uDCFF\"}}]}")
+        #expect(json(reply, command: "XRANGE").outcome == .renderedWithEscapes)
     }
 
     @Test("a deleted entry keeps the layout of the others")

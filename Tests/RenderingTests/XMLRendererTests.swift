@@ -3,11 +3,11 @@ import Testing
 @testable import Rendering
 
 @Suite("XML") struct XMLRendererTests {
-    @Test("a string is sent unchanged as a stored document, streamed or not")
+    @Test("a string that begins with < is sent unchanged as a stored document, streamed or not")
     func document() {
         #expect(xml(Array("$10\r\n<a>b</a>\r\n\r\n".utf8)).bytes == Array("<a>b</a>\r\n".utf8))
         #expect(xml(Array("$?\r\n;4\r\n<a>b\r\n;4\r\n</a>\r\n;0\r\n".utf8)).bytes == Array("<a>b</a>".utf8))
-        #expect(xml([0x24, 0x31, 0x0D, 0x0A, 0xFF, 0x0D, 0x0A]).bytes == [0xFF])
+        #expect(xml(Array("$8\r\n\u{FEFF}\n<a/>\r\n".utf8)).bytes == Array("\u{FEFF}\n<a/>".utf8))
     }
 
     @Test("a list becomes a document with its command, types and nesting")

@@ -53,6 +53,8 @@ public struct GatewayCommand: Equatable {
             .naming(client)
     }
 
+    var onlyReads: Bool { ReadingCommand.isNamed(arguments.span.extracting(name), arguments.span.extracting(firstArgument ?? 0..<0)) }
+
     /// Adds arguments at the end.
     mutating func append(_ more: [[UInt8]]) {
         var written: [UInt8] = []

@@ -32,6 +32,7 @@ enum PrefacedCommand {
         _ range: ByteRange, _ head: RequestHead, in bytes: Span<UInt8>, _ command: inout GatewayCommand, _ mayRun: (GatewayCommand) -> Bool
     ) -> Bool {
         guard command.argumentCount == 2, let place = command.firstArgument, command.presentation.format.renderer == .text, head.ifNoneMatch == nil,
+            !head.hasPrecondition,
             ASCII.equalsIgnoringCase(command.arguments.span.extracting(command.name), "GET"), head.field("if-range", in: bytes) == nil
         else { return false }
         let key = Array(command.arguments[place])

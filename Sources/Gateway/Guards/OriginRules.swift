@@ -19,6 +19,9 @@ public struct OriginRules: Sendable, Equatable {
     /// Whether only pages of this server itself are allowed.
     public var isEmpty: Bool { !allowsAll && origins.isEmpty }
 
+    /// Stands in for the number of a listed origin whose page loads a resource without CORS.
+    static let embeddingNumber: UInt16 = .max
+
     /// Returns the number of an allowed origin, starting from 1; 0 for any other. It takes less memory than the origin itself.
     func number(of origin: Span<UInt8>) -> UInt16 {
         for (index, allowed) in origins.enumerated() where ASCII.equalsIgnoringCase(allowed.span, origin) { return UInt16(clamping: index + 1) }
@@ -37,19 +40,34 @@ public struct OriginRules: Sendable, Equatable {
 
     /// Returns whether a request comes from a page that is not allowed. Clients other than browsers don't mention pages.
     ///
-    /// Browsers send a page's origin with every request except those for resources loaded without a script. For these,
-    /// `Sec-Fetch-Site` only gives the relation of the page to this server. Without a name, a foreign page is allowed only if all
-    /// pages are.
-    public func refuse(_ head: RequestHead, in bytes: Span<UInt8>) -> Bool {
-        guard let origin = head.origin else { return !allowsAll && (head.isOfOtherOrigin || refusesReferrer(head, in: bytes)) }
+    /// Browsers send a page's origin with every request except those for resources loaded without a script. For these, only `Referer`
+    /// names it. Without a name, a foreign page is allowed only if all pages are.
+    ///
+    /// - Parameter servesElements: whether a listed page may load such resources. ``GatewayRules/onlyReads(for:)`` keeps it to reads.
+    public func refuse(_ head: RequestHead, in bytes: Span<UInt8>, servesElements: Bool = true) -> Bool {
+        guard let origin = head.origin else {
+            guard !allowsAll, !(servesElements && listsReferrer(of: head, in: bytes)) else { return false }
+            return head.isOfOtherOrigin || refusesReferrer(head, in: bytes)
+        }
         let name = bytes.extracting(origin)
         if allows(name) { return false }
         return head.isOfOtherOrigin || !Self.isOwn(name, host: bytes.extracting(HostName.place(head, in: bytes) ?? 0..<0))
     }
 
-    /// Does the same for older browsers, which only give the address of the page (`Referer`).
+    /// Returns whether `Referer` names a page of a listed origin.
+    @inline(never) func listsReferrer(of head: RequestHead, in bytes: Span<UInt8>) -> Bool {
+        Self.referringOrigin(of: head, in: bytes).map { number(of: bytes.extracting($0)) > 0 } ?? false
+    }
+
+    /// Returns whether a browser that gives only the address of the page names one that is not allowed.
     private func refusesReferrer(_ head: RequestHead, in bytes: Span<UInt8>) -> Bool {
-        guard head.field("sec-fetch-site", in: bytes) == nil, let page = head.field("referer", in: bytes), !page.isEmpty else { return false }
+        guard !head.hasFetchMetadata, let origin = Self.referringOrigin(of: head, in: bytes) else { return false }
+        return !Self.isOwn(bytes.extracting(origin), host: bytes.extracting(HostName.place(head, in: bytes) ?? 0..<0))
+            && !allows(bytes.extracting(origin))
+    }
+
+    private static func referringOrigin(of head: RequestHead, in bytes: Span<UInt8>) -> Range<Int>? {
+        guard let page = head.field("referer", in: bytes), !page.isEmpty else { return nil }
         var end = page.lowerBound
         var slashCount = 0
         while end < page.upperBound {
@@ -57,8 +75,7 @@ public struct OriginRules: Sendable, Equatable {
             if slashCount == 3 { break }
             end += 1
         }
-        let origin = bytes.extracting(page.lowerBound..<end)
-        return !allows(origin) && !Self.isOwn(origin, host: bytes.extracting(HostName.place(head, in: bytes) ?? 0..<0))
+        return page.lowerBound..<end
     }
 
     /// Returns whether a page of `origin` may open a WebSocket: it is allowed by name, or is a page of this server, which the

@@ -36,11 +36,19 @@ struct QueryOptions {
         hasExpiry && !ReadingCommand.isNamed(name, Span()) && !Self.expiringCommands.contains { ASCII.equalsIgnoringCase(name, $0) }
     }
 
+    /// Returns whether the first option would be stored, because the request has no value. An empty body of a POST is none.
+    func wouldBeValue(of name: Span<UInt8>, argumentCount: Int) -> Bool {
+        !arguments.isEmpty && argumentCount < 3 && ASCII.equalsIgnoringCase(name, "SET")
+    }
+
     /// Adds the options to a command that takes them. A read is left alone, because its URL may have such a parameter for other reasons.
-    func apply(to command: inout GatewayCommand) throws(GatewayAnswer) {
+    func apply(to command: inout GatewayCommand, isWebdis: Bool) throws(GatewayAnswer) {
         guard !arguments.isEmpty else { return }
         let name: [UInt8] = Array(command.arguments[command.name])
+        guard !wouldBeValue(of: name.span, argumentCount: command.argumentCount) else { throw .optionInPlaceOfValue }
         if ASCII.equalsIgnoringCase(name, "SET") || ASCII.equalsIgnoringCase(name, "GETEX") { return command.append(arguments) }
-        if hasExpiry, !ReadingCommand.isNamed(name.span, Span()) { throw .strayExpiry }
+        guard !command.onlyReads else { return }
+        if hasExpiry { throw .strayExpiry }
+        if !isWebdis { throw .strayCondition }
     }
 }

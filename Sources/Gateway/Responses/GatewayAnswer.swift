@@ -212,6 +212,29 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     static let strayExpiry = GatewayAnswer(
         status: 400, message: "an expiry in the query works only for SET and GETEX in the path; make it a part of the command", fields: "",
         isOurs: true)
+    /// 400: see ``QueryOptions``.
+    static let strayCondition = GatewayAnswer(
+        status: 400, message: "NX and XX in the query work only for SET in the path; make them a part of the command, which was not run")
+    static let optionInPlaceOfValue = GatewayAnswer(
+        status: 400, message: "the request has options and no value, so it was not run; to store an empty value, use PUT with an empty body",
+        fields: "", isOurs: true)
+    /// 400 and 412: see ``Preconditions``.
+    static let conditionOfWrite = GatewayAnswer(
+        status: 400,
+        message: """
+            a write cannot heed If-Match, If-None-Match, If-Unmodified-Since or Content-Range, so it was not run; use ?NX or ?XX with SET, \
+            SETRANGE, or a script
+            """)
+    static let valueHasChanged = GatewayAnswer(status: 412, message: "the answer no longer has the ETag that If-Match names; ask without it")
+    /// 406: the answer to a read would be misread.
+    static let valueIsNoText = GatewayAnswer(
+        status: 406, message: "the reply has bytes that are no UTF-8, which JSON cannot hold; ask with ?encoding=base64, or as .bin or .raw")
+    static let elementHasLines = GatewayAnswer(
+        status: 406, message: "an element has a line break, so it would look like several; choose a separator with ?sep=, or ask for JSON")
+    /// 405: see ``GatewayRules/onlyReads(for:)``.
+    static let writeOfElement = GatewayAnswer(
+        status: 405, message: "a link, an image or another element of a page may only read; use fetch(), or a form with POST",
+        fields: "Allow: POST, PUT\r\n")
     /// 403: see ``ScriptCommand``.
     static let scriptBeyondRules = GatewayAnswer(
         status: 403, message: "scripts are refused, because they could run a command that the rules deny; see http.acl", fields: "", isOurs: true)

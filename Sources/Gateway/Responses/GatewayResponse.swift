@@ -61,7 +61,7 @@ public enum GatewayResponse {
     static func appendAny(_ shown: ReplyPresentation, reply: Span<UInt8>, _ rules: GatewayRules, to output: inout [UInt8]) -> Int {
         if let upstash = shown.options?.values.upstash { return appendUpstash(shown, upstash, reply: reply, rules, to: &output) }
         if !rules.isWebdis, ErrorReply.isError(reply) {
-            let status = rules.mapsErrors ? shown.withName { ErrorReply.status(reply, ofCommand: $0) } : 200
+            let status = rules.mapsErrors ? shown.withName { ErrorReply.status(reply, ofCommand: $0) } : shown.framing.isUpstash ? 400 : 200
             return appendWhole(shown.ofError(), status: status, reply: reply, rules, to: &output)
         }
         if case .range(let range)? = shown.options?.values.preface?.question {
@@ -92,18 +92,24 @@ public enum GatewayResponse {
         let bodyStart = output.count
         let outcome = shown.withName { render(shown, name: $0, reply: reply, rules, to: &output) }
         switch outcome {
-        case .rendered, .renderedWithReplacements:
+        // A read can be repeated in another form. The reply to a pop cannot be had again.
+        case .renderedWithEscapes where framing.isRead: return refuse(.valueIsNoText, shown, rules, from: start, to: &output)
+        case .renderedAmbiguously where framing.isRead: return refuse(.elementHasLines, shown, rules, from: start, to: &output)
+        case .rendered, .renderedWithReplacements, .renderedWithEscapes, .renderedAmbiguously:
             let isTagged = hasTag && output.count - bodyStart <= rules.etagBytesMax
             if isTagged {
                 let digest = output.withUnsafeBytes { rules.digest(UnsafeRawBufferPointer(rebasing: $0[bodyStart...])) }
                 EntityTag.write(digest, at: tag.lowerBound, in: &output)
-                if framing.isConditional, let condition = options?.ifNoneMatch, EntityTag.matches(condition.span, output.span.extracting(tag)) {
-                    appendNotModified(shown, rules, tag: Array(output[tag]), from: start, to: &output)
-                    return 304
-                }
+            }
+            if status == 200, let condition = options?.ifMatch, !EntityTag.matches(condition.span, output.span.extracting(isTagged ? tag : 0..<0)) {
+                return refuse(.valueHasChanged, shown, rules, from: start, to: &output)
+            }
+            if isTagged, framing.isConditional, let condition = options?.ifNoneMatch, EntityTag.matches(condition.span, output.span.extracting(tag)) {
+                appendNotModified(shown, rules, tag: Array(output[tag]), from: start, to: &output)
+                return 304
             }
             var extra: [StaticString] = []
-            if outcome != .rendered, !rules.isWebdis { extra.append(replacementField) }
+            if outcome == .renderedWithEscapes { extra.append("X-Mastergate-Encoding: utf-8-escaped\r\n") }
             if rules.fields.varies(output.count - bodyStart, shown.format, rules) { extra.append("Vary: Accept-Encoding\r\n") }
             if framing.takesGzip, compress(from: bodyStart, shown, rules, in: &output) {
                 extra.append(rules.isWebdis ? "Content-Encoding: gzip\r\nVary: Accept-Encoding\r\n" : "Content-Encoding: gzip\r\n")
@@ -118,11 +124,17 @@ public enum GatewayResponse {
             if hasTag, !isTagged { output.removeSubrange(tagField) }
             return status
         case .missing: return appendMissing(shown, rules, from: start, to: &output)
-        case .unrenderable:
-            output.removeSubrange(start...)
-            GatewayAnswer.unrenderable.append(framing, rules, to: &output)
-            return 502
+        case .unrenderable: return refuse(.unrenderable, shown, rules, from: start, to: &output)
         }
+    }
+
+    /// Replaces everything after `start` with `answer`.
+    private static func refuse(_ answer: GatewayAnswer, _ shown: ReplyPresentation, _ rules: GatewayRules, from start: Int, to output: inout [UInt8])
+        -> Int
+    {
+        output.removeSubrange(start...)
+        answer.append(shown.framing, rules, to: &output)
+        return answer.status
     }
 
     /// Replaces everything after `start` with a 404 without a body.
@@ -147,11 +159,7 @@ public enum GatewayResponse {
         let length = ContentLengthField(expecting: reply.count + 8, in: &output)
         let bodyStart = output.count
         let outcome = UpstashRenderer.append(reply, rules: look, to: &output)
-        guard outcome != .unrenderable else {
-            output.removeSubrange(start...)
-            GatewayAnswer.unrenderable.append(shown.framing, rules, to: &output)
-            return 502
-        }
+        guard outcome != .unrenderable else { return refuse(.unrenderable, shown, rules, from: start, to: &output) }
         let extra = encodeBody(from: bodyStart, hasReplacements: outcome == .renderedWithReplacements, shown, rules, in: &output)
         length.close(keepingBody: !shown.framing.omitsBody, extra: extra, in: &output)
         return status
@@ -183,7 +191,7 @@ public enum GatewayResponse {
         _ shown: ReplyPresentation, _ rules: GatewayRules, tag: [UInt8], from start: Int, to output: inout [UInt8]
     ) {
         output.removeSubrange(start...)
-        rules.fields.appendStart(304, shown.framing, shown.caching(rules), varies: shown.format.isCompressible, to: &output)
+        rules.fields.appendStart(304, shown.framing, shown.caching(rules), varies: shown.format.isCompressible, page: shown.page, to: &output)
         ResponseHead.appendField("ETag", untrusted: tag.span, to: &output)
         if rules.fields.mayCompress, !rules.isWebdis, !rules.fields.dependsOnOrigin, shown.format.isCompressible {
             ResponseHead.appendField("Vary", "Accept-Encoding", to: &output)
@@ -198,7 +206,7 @@ public enum GatewayResponse {
     static func appendHead(_ shown: ReplyPresentation, _ status: Int = 200, _ rules: GatewayRules, hasTag: Bool, to output: inout [UInt8]) -> Range<
         Int
     > {
-        rules.fields.appendStart(status, shown.framing, shown.caching(rules), varies: shown.format.isCompressible, to: &output)
+        rules.fields.appendStart(status, shown.framing, shown.caching(rules), varies: shown.format.isCompressible, page: shown.page, to: &output)
         ContentFields.append(shown, rules, to: &output)
         let tagStart = output.count
         if hasTag {
@@ -219,8 +227,8 @@ public enum GatewayResponse {
         switch shown.format.renderer(look) {
         case .raw: return RawRenderer.append(reply, rules: look, to: &output)
         case .text:
-            let separator = shown.options?.values.separator ?? []
-            return TextRenderer.append(reply, separator: separator.span, to: &output)
+            guard let separator = shown.separator(under: rules) else { return TextRenderer.appendLines(reply, to: &output) }
+            return TextRenderer.append(reply, separator: separator.span, rules: look, to: &output)
         case .xml: return XMLRenderer.append(reply, command: name, to: &output)
         case .messagePack: return MessagePackRenderer.append(reply, command: name, rules: look, to: &output)
         case .json:

@@ -107,7 +107,7 @@ public enum OpenAPIDocument {
                 "name": "sep",
                 "in": "query",
                 "schema": {"type": "string"},
-                "description": "What stands between the elements of a list in a text format"
+                "description": "What stands between the elements of a list in a text format; for .txt a line break by default"
               },
               "filename": {"name": "filename", "in": "query", "schema": {"type": "string"}, "description": "What a browser saves the body as"},
               "jsonp": {"name": "jsonp", "in": "query", "schema": {"type": "string"}, "description": "The function that JSON is passed to, where http.jsonp is on"},
@@ -210,8 +210,10 @@ public enum OpenAPIDocument {
         (403, "Forbidden", "The rules do not let this client run the command, or the path names none."),
         (404, "Nil", "The reply is nil, which a text format cannot say."),
         (405, "WrongMethod", "The method runs no command, or not this one."),
+        (406, "Inexact", "The format would damage or blur the value that was read; the message names one that fits."),
         (408, "TooSlow", "The request did not arrive in time."),
         (409, "Conflict", "With http.error_status: the state of the key does not allow the command."),
+        (412, "Changed", "The value does not have the tag of If-Match."),
         (413, "TooLarge", "The body is larger than http.max_body, or has too many commands or arguments."),
         (414, "TargetTooLong", "The path is too long."),
         (415, "Compressed", "The body is compressed."),

@@ -82,6 +82,11 @@ public struct ReplyPresentation: Equatable {
         return shown
     }
 
+    var page: StoredPage { options?.values.page ?? .none }
+
+    /// Returns what stands between the elements of a text; nil for lines. The parts of a file, such as an image, are joined.
+    func separator(under rules: GatewayRules) -> [UInt8]? { options?.values.separator ?? (format == .plainText && !rules.isWebdis ? nil : []) }
+
     /// Returns what caches may do with the response.
     func caching(_ rules: GatewayRules) -> ResponseFields.Caching {
         guard framing.isRead else { return .nothing }
@@ -111,13 +116,16 @@ public final class PresentationOptions: Equatable {
         /// `?type=`: replaces the content type in a text format.
         public var contentType: [UInt8]?
         /// `?sep=`: separates the elements of an aggregate in a text format.
-        public var separator: [UInt8] = []
+        public var separator: [UInt8]?
         /// `?filename=`: the name under which a browser saves the body.
         public var filename: [UInt8]?
         /// `?jsonp=` or `?callback=`: the function that receives the JSON. Validated; may be empty.
         public var callback: [UInt8]?
         /// The value of `If-None-Match`.
         public var ifNoneMatch: [UInt8]?
+        /// The values of `If-Match`.
+        var ifMatch: [UInt8]?
+        var page: StoredPage = .none
         /// `?encoding=base64`: strings are sent in base64, so that no byte is lost in JSON.
         public var isBase64 = false
         /// The command's name if it is too long for a ``CommandLabel``.

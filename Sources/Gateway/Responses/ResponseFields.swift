@@ -19,13 +19,7 @@ struct ResponseFields: Sendable {
 
         """
 
-    /// A body may contain untrusted content, so a browser that shows it as a page of this server must not let it do anything.
-    private static let ownFields: StaticString = """
-        Server: Mastergate\r
-        X-Content-Type-Options: nosniff\r
-        Content-Security-Policy: sandbox; default-src 'none'\r
-
-        """
+    private static let ownFields: StaticString = "Server: Mastergate\r\nX-Content-Type-Options: nosniff\r\n"
 
     /// The fields that scripts may read besides those that are always readable.
     private static let exposedFields: StaticString = """
@@ -54,20 +48,28 @@ struct ResponseFields: Sendable {
     /// Appends the status line and the fields.
     ///
     /// - Parameter varies: whether the body might be compressed for other clients.
-    func appendStart(_ status: Int, _ framing: ResponseFraming, _ caching: Caching = .nothing, varies: Bool = false, to output: inout [UInt8]) {
+    func appendStart(
+        _ status: Int, _ framing: ResponseFraming, _ caching: Caching = .nothing, varies: Bool = false, page: StoredPage = .none,
+        to output: inout [UInt8]
+    ) {
         ResponseHead.appendStatusLine(status, framing.version, to: &output)
         guard !isWebdis else { return output.append(Self.webdisFields) }
         output.append(Self.ownFields)
+        ResponseHead.appendField("Content-Security-Policy", page.policy, to: &output)
+        let isEmbedded: Bool = framing.originNumber == OriginRules.embeddingNumber
         if origins.allowsAll {
             output.append("Access-Control-Allow-Origin: *\r\nAccess-Control-Expose-Headers: *\r\n" as StaticString)
         } else if let origin = origins.name(framing.originNumber) {
             ResponseHead.appendField("Access-Control-Allow-Origin", untrusted: origin.span, to: &output)
             output.append(Self.exposedFields)
         } else {
-            output.append("Cross-Origin-Resource-Policy: same-origin\r\n" as StaticString)
+            ResponseHead.appendField("Cross-Origin-Resource-Policy", isEmbedded ? "cross-origin" : "same-origin", to: &output)
         }
         // Use a single field, because some caches only look at the last one.
-        if dependsOnOrigin { output.append(varies && mayCompress ? "Vary: Origin, Accept-Encoding\r\n" : "Vary: Origin\r\n" as StaticString) }
+        if dependsOnOrigin {
+            output.append(isEmbedded ? "Vary: Origin, Referer" : "Vary: Origin" as StaticString)
+            output.append(varies && mayCompress ? ", Accept-Encoding\r\n" : "\r\n" as StaticString)
+        }
         Self.append(caching, to: &output)
         guard let age = framing.age else { return }
         output.append(Self.beforeAge)

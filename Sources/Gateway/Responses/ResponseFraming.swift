@@ -40,7 +40,11 @@ public struct ResponseFraming: Equatable, Sendable {
             case .get, .head: true
             default: false
             }
-        if let origin = head.origin, !rules.isWebdis { originNumber = rules.origins.number(of: bytes.extracting(origin)) }
+        if let origin = head.origin {
+            if !rules.isWebdis { originNumber = rules.origins.number(of: bytes.extracting(origin)) }
+        } else if head.hasReferrer, rules.fields.dependsOnOrigin, rules.origins.listsReferrer(of: head, in: bytes) {
+            originNumber = OriginRules.embeddingNumber
+        }
     }
 
     /// Notes whether the client accepts a compressed body.

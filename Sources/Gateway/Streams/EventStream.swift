@@ -62,7 +62,9 @@ public struct EventStream: Equatable {
         }
         if isServerSent { appendEventName(of: reply, to: &event) }
         let outcome = shown.withName { GatewayResponse.render(shown, name: $0, reply: reply, rules, to: &event) }
-        guard outcome == .rendered || outcome == .renderedWithReplacements else { return }
+        guard outcome.isRendered else { return }
+        // The last element of one message must not run into the first of the next.
+        if shown.format.renderer == .text, !rules.isWebdis { event += shown.separator(under: rules) ?? [ASCII.lineFeed] }
         if isServerSent { event.append("\n\n" as StaticString) }
         shown.framing.append(part: event, to: &output)
     }

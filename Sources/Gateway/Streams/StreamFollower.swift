@@ -17,16 +17,25 @@ import Rendering
 ///
 /// Source: https://redis.io/docs/latest/commands/xread/
 public struct StreamFollower: Equatable {
-    /// Most entries in a reply if the client sets no COUNT.
-    private static let countUsual = Array("1000".utf8)
+    /// What is not rendered yet of the last reply.
+    private struct Rest: Equatable {
+        var offset: Int = 0
+        var streamCount: Int = 0
+        /// The present stream, and its further entries.
+        var place: Int = 0
+        var entryCount: Int = 0
+        /// The most entries that one stream has had in the reply.
+        var longestCount: Int = 0
+    }
 
-    private let count: [UInt8]
+    private var count: EntryCount
     private let names: [[UInt8]]
     private var ids: [[UInt8]]
     /// Whether each id was sent to the client as an event's id, rather than chosen by the client.
     private var isSent: [Bool]
     /// The streams whose ends must still be queried.
     private var pending: [Int] = []
+    private var rest: Rest = Rest()
 
     /// Nil unless `request`, a complete array of bulk strings, is an XREAD that can be followed.
     ///
@@ -35,11 +44,13 @@ public struct StreamFollower: Equatable {
         let arguments = RequestArguments.all(of: request)
         guard arguments.count >= 4, ASCII.equalsIgnoringCase(arguments[0], "XREAD") else { return nil }
         var index = 1
-        var count: [UInt8]?
+        var count: Int?
         while index < arguments.count, !ASCII.equalsIgnoringCase(arguments[index], "STREAMS") {
             guard index + 1 < arguments.count else { return nil }
             if ASCII.equalsIgnoringCase(arguments[index], "COUNT") {
-                count = arguments[index + 1]
+                // Redis tells the client what is wrong.
+                guard let asked = Int(String(decoding: arguments[index + 1], as: UTF8.self)) else { return nil }
+                count = asked
             } else if !ASCII.equalsIgnoringCase(arguments[index], "BLOCK") {
                 return nil
             }
@@ -47,7 +58,7 @@ public struct StreamFollower: Equatable {
         }
         let rest = arguments[min(index + 1, arguments.count)...]
         guard !rest.isEmpty, rest.count % 2 == 0 else { return nil }
-        self.count = count ?? Self.countUsual
+        self.count = EntryCount(asked: count)
         names = Array(rest.prefix(rest.count / 2))
         // Redis would send the entries of a repeated stream twice, and they could not be matched to their positions.
         guard Set(names).count == names.count else { return nil }
@@ -88,7 +99,13 @@ public struct StreamFollower: Equatable {
     public var isLocating: Bool { !pending.isEmpty }
 
     /// Prepares for a new link: the ends of the streams must be queried again.
-    public mutating func linkIsNew() { pending = names.indices.filter { isSent[$0] || ids[$0] == Self.end } }
+    public mutating func linkIsNew() {
+        pending = names.indices.filter { isSent[$0] || ids[$0] == Self.end }
+        rest = Rest()
+    }
+
+    /// Returns whether a reply is given up, of which `byteCount` bytes have arrived. The next request asks for less.
+    public mutating func givesUpReply(atBytes byteCount: Int) -> Bool { !isLocating && count.givesUpReply(atBytes: byteCount) }
 
     /// The next request. XREAD blocks without a timeout.
     public var request: [UInt8] {
@@ -97,8 +114,8 @@ public struct StreamFollower: Equatable {
             CommandWriter.append(
                 [Array("XREVRANGE".utf8), names[place], Array("+".utf8), Array("-".utf8), Array("COUNT".utf8), Array("1".utf8)], to: &output)
         } else {
-            CommandWriter.append(
-                ["XREAD", "COUNT"].map { Array($0.utf8) } + [count] + ["BLOCK", "0", "STREAMS"].map { Array($0.utf8) } + names + ids, to: &output)
+            let words: [String] = ["XREAD", "COUNT", String(count.value), "BLOCK", "0", "STREAMS"]
+            CommandWriter.append(words.map { Array($0.utf8) } + names + ids, to: &output)
         }
         return output
     }
@@ -117,8 +134,11 @@ public struct StreamFollower: Equatable {
         output.append("\n\n" as StaticString)
     }
 
-    /// Handles a reply to ``request`` and appends its events. Returns false if it is an error or an unexpected reply.
-    public mutating func append(_ reply: Span<UInt8>, to output: inout [UInt8]) -> Bool {
+    /// Whether the last reply has entries that are not rendered yet.
+    public var hasEntries: Bool { rest.streamCount > 0 || rest.entryCount > 0 }
+
+    /// Takes a reply to ``request``. Returns false if it is an error or an unexpected reply.
+    public mutating func begin(_ reply: Span<UInt8>) -> Bool {
         if let place = pending.first {
             guard locate(place, by: reply) else { return false }
             pending.removeFirst()
@@ -128,7 +148,7 @@ public struct StreamFollower: Equatable {
         switch reader.next(in: reply) {
         case .nullArray?, .nullBulkString?, .null?: return true
         case .array(let count)?:
-            for _ in 0..<count { guard appendStream(&reader, reply, to: &output) else { return false } }
+            rest = Rest(offset: reader.offset, streamCount: count)
             return true
         default: return false
         }
@@ -162,33 +182,50 @@ public struct StreamFollower: Equatable {
         return left < right
     }
 
-    private mutating func appendStream(_ reader: inout ReplyReader, _ reply: Span<UInt8>, to output: inout [UInt8]) -> Bool {
-        guard case .array(2)? = reader.next(in: reply), case .bulkString(let range)? = reader.next(in: reply),
-            case .array(let count)? = reader.next(in: reply)
-        else { return false }
-        var name: [UInt8] = []
-        name.append(reply, in: range)
-        guard let place = names.firstIndex(of: name) else { return false }
-        for _ in 0..<count {
-            guard case .array(2)? = reader.next(in: reply), case .bulkString(let id)? = reader.next(in: reply) else { return false }
-            ids[place] = []
-            ids[place].append(reply, in: id)
-            isSent[place] = true
-            if names.count > 1 {
-                output.append("event: " as StaticString)
-                // A line break in the name would end the field.
-                output += name.map { $0 < 0x20 ? UInt8(ascii: "_") : $0 }
-                output.append(ASCII.lineFeed)
-            }
-            if let eventID {
-                output.append("id: " as StaticString)
-                output += eventID
-                output.append(ASCII.lineFeed)
-            }
-            output.append("data: " as StaticString)
-            guard case .array(let fields)? = reader.next(in: reply), Self.appendFields(fields, &reader, reply, to: &output) else { return false }
-            output.append("\n\n" as StaticString)
+    /// Appends the next events of the same `reply`, until they have `bytesMax` bytes. Returns false if the reply is malformed.
+    public mutating func appendEntries(of reply: Span<UInt8>, bytesMax: Int, to output: inout [UInt8]) -> Bool {
+        let unread: Span<UInt8> = reply.extracting(droppingFirst: rest.offset)
+        var reader: ReplyReader = ReplyReader()
+        while hasEntries, output.count < bytesMax {
+            guard rest.entryCount > 0 ? appendEntry(&reader, unread, to: &output) : beginStream(&reader, unread) else { return false }
         }
+        rest.offset += reader.offset
+        if !hasEntries {
+            count.replyArrived(byteCount: reply.count, entryCount: rest.longestCount)
+        }
+        return true
+    }
+
+    private mutating func beginStream(_ reader: inout ReplyReader, _ reply: Span<UInt8>) -> Bool {
+        guard case .array(2)? = reader.next(in: reply), case .bulkString(let name)? = reader.next(in: reply),
+            case .array(let entryCount)? = reader.next(in: reply), let place = names.firstIndex(of: [UInt8](reply.extracting(name)))
+        else { return false }
+        rest.streamCount -= 1
+        rest.place = place
+        rest.entryCount = entryCount
+        rest.longestCount = max(rest.longestCount, entryCount)
+        return true
+    }
+
+    private mutating func appendEntry(_ reader: inout ReplyReader, _ reply: Span<UInt8>, to output: inout [UInt8]) -> Bool {
+        guard case .array(2)? = reader.next(in: reply), case .bulkString(let id)? = reader.next(in: reply) else { return false }
+        rest.entryCount -= 1
+        ids[rest.place] = [UInt8](reply.extracting(id))
+        isSent[rest.place] = true
+        if names.count > 1 {
+            output.append("event: " as StaticString)
+            // A line break in the name would end the field.
+            output += names[rest.place].map { $0 < 0x20 ? UInt8(ascii: "_") : $0 }
+            output.append(ASCII.lineFeed)
+        }
+        if let eventID {
+            output.append("id: " as StaticString)
+            output += eventID
+            output.append(ASCII.lineFeed)
+        }
+        output.append("data: " as StaticString)
+        guard case .array(let fields)? = reader.next(in: reply), Self.appendFields(fields, &reader, reply, to: &output) else { return false }
+        output.append("\n\n" as StaticString)
         return true
     }
 
@@ -196,7 +233,7 @@ public struct StreamFollower: Equatable {
         var ahead = reader
         if count > 2, let repeated = RepeatedFields(count, &ahead, in: reply) {
             reader = ahead
-            repeated.append(in: reply, to: &output) { JSONString.append(bytes: $0, to: &$1) }
+            repeated.append(in: reply, to: &output) { JSONString.append(value: $0, to: &$1) }
             return true
         }
         guard count & 1 == 0 else { return false }
@@ -204,7 +241,7 @@ public struct StreamFollower: Equatable {
         for field in 0..<count {
             guard case .bulkString(let text)? = reader.next(in: reply) else { return false }
             if field > 0 { output.append(field & 1 == 0 ? UInt8(ascii: ",") : UInt8(ascii: ":")) }
-            JSONString.append(bytes: reply.extracting(text), to: &output)
+            JSONString.append(value: reply.extracting(text), to: &output)
         }
         output.append(UInt8(ascii: "}"))
         return true

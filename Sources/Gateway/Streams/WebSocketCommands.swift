@@ -108,7 +108,7 @@ public enum WebSocketAnswer {
     public static func append(_ shown: ReplyPresentation, reply: Span<UInt8>, _ rules: GatewayRules, to output: inout [UInt8]) {
         let start = output.count
         let outcome = shown.withName { GatewayResponse.render(shown, name: $0, reply: reply, rules, to: &output) }
-        guard outcome == .rendered || outcome == .renderedWithReplacements else {
+        guard outcome.isRendered else {
             return append(.unrenderable, isRaw: shown.format == .raw, rules, to: &output)
         }
         enclose(from: start, in: &output)

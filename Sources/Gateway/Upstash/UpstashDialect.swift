@@ -11,6 +11,7 @@ import Rendering
 /// | `POST /pipeline` with an array of arrays | several commands in order, each with its own result |
 /// | `POST /multi-exec` with an array of arrays | the same as one transaction |
 /// | `/set/key/value?EX=100` with a Bearer token | one command, from the path, the body and the query, in this order |
+/// | `/get/key?type=image/png` with a token | the plain value; see ``FileParameters`` |
 /// | `ACL RESTTOKEN user password` | returns the token for the gateway's user and password |
 /// | `/subscribe/channel`, `/psubscribe/pattern` with a Bearer token | Server-Sent Events |
 /// | `GET /xread/streams/…` with a token, if the client accepts them | Server-Sent Events, as in our own dialect |
@@ -219,7 +220,11 @@ struct UpstashDialect {
             let copy = [UInt8](body)
             arguments.append(copy)
         }
+        guard !QueryOptions(query).wouldBeValue(of: name.span, argumentCount: arguments.count) else { return refuse(.optionInPlaceOfValue) }
+        let second: [UInt8] = arguments.count > 1 ? arguments[1] : []
+        let asksForFile: Bool = FileParameters.areIn(query, ofCommand: name.span, second.span)
         forEachPart(query, from: 0, UInt8(ascii: "&")) { part in
+            guard !asksForFile || !FileParameters.include(part) else { return }
             guard part.count > 0, !part.begins(with: "_token="), !part.spells("encoding=base64") else { return }
             let equals = ByteSearch.firstIndex(of: UInt8(ascii: "="), in: part) ?? part.count
             arguments.append(Self.decoded(part.extracting(0..<equals)))
@@ -244,8 +249,14 @@ struct UpstashDialect {
             command.kind = .following(follower)
             command.acceptsEvents = true
         }
-        defer { command.presentation.framing.isEventSource = command.acceptsEvents && EventStream.isOfBrowser(head, in: bytes) }
-        return run(&command)
+        let plan: GatewayPlan = run(&command)
+        command.presentation.framing.isEventSource = command.acceptsEvents && EventStream.isOfBrowser(head, in: bytes)
+        if asksForFile, case .single = command.kind {
+            command.presentation.setOption(\.upstash, nil)
+            command.presentation.setName(name.span)
+            command.presentation.format = .binary
+        }
+        return plan
     }
 
     private static func decoded(_ text: Span<UInt8>) -> [UInt8] {

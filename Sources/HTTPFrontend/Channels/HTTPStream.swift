@@ -17,8 +17,7 @@ final class HTTPStream: ChannelListener {
         /// The same, with a history, on the first loop.
         case archive(ArchiveListener.Key, [ChannelTopic])
         case monitor(SubscriberLink)
-        /// Repeated XREAD.
-        case link(PersistentLink)
+        case entries(EntryFeed)
     }
 
     /// The command that requested it.
@@ -32,8 +31,6 @@ final class HTTPStream: ChannelListener {
     private var hasBegun = false
     /// The id that the client should reconnect with.
     private var eventID: [UInt8]?
-    /// Requests the next entries once the client has read the last ones; nil if nothing is to be requested.
-    private var requestNext: (() -> Void)?
     /// Until the response begins, when it was requested.
     private var lastSentAt: Int
     /// How many topics were confirmed to the client, repetitions included, and which ones.
@@ -71,7 +68,7 @@ final class HTTPStream: ChannelListener {
     /// Follows a reload. A hub does so for all its listeners.
     func follow(_ move: ServiceMove) {
         switch source {
-        case .link(let link): link.move(to: move.pool)
+        case .entries(let feed): feed.link.move(to: move.pool)
         case .monitor(let monitor): monitor.link.move(to: move.pool)
         case .archive(let key, let topics) where move.pool !== move.formerPool:
             connection.http.archives.onFirstLoop? { $0.remove(key) }
@@ -179,25 +176,20 @@ final class HTTPStream: ChannelListener {
     /// Sends the client the entries of streams, and requests the next ones. An error ends the response; the client reconnects with the last id
     /// that it knows.
     private func follow(_ first: StreamFollower, _ identity: Int) {
-        var follower = first
         let link = PersistentLink(connection.pool, context, state: SessionState(identity: identity, database: command.database))
-        link.greeting = {
-            follower.linkIsNew()
-            return follower.request
-        }
-        link.received = { [weak self, unowned link] reply in
-            guard let self, source != nil else { return }
-            var entries: [UInt8] = []
-            guard follower.append(reply, to: &entries) else { return hasBegun ? finish(.refused) : refuse(with: [UInt8](reply)) }
-            eventID = follower.eventID
-            if !hasBegun, !follower.isLocating { beginFollowing(follower) }
+        let feed: EntryFeed = EntryFeed(first, link, for: connection)
+        feed.rendered = { [weak self, unowned feed] entries in
+            guard let self else { return }
+            eventID = feed.follower.eventID
+            if !hasBegun { beginFollowing(feed.follower) }
             send(events: entries)
-            guard connection.socket != nil else { return }
-            // The next entries are requested once the client has read these.
-            if connection.hasRoomForReplies { link.send(follower.request) } else { requestNext = { [unowned link] in link.send(follower.request) } }
         }
-        (source, eventID) = (.link(link), follower.eventID)
-        if !follower.isLocating { beginFollowing(follower) }
+        feed.failed = { [weak self] error in
+            guard let self else { return }
+            if hasBegun { finish(.refused) } else { refuse(with: error) }
+        }
+        (source, eventID) = (.entries(feed), first.eventID)
+        if !first.isLocating { beginFollowing(first) }
         start(link)
     }
 
@@ -216,7 +208,9 @@ final class HTTPStream: ChannelListener {
         link.start()
     }
 
-    func clientDrained() { if connection.hasRoomForReplies { requestNext.take()?() } }
+    func clientDrained() { if case .entries(let feed)? = source { feed.proceed() } }
+
+    var heldBytes: Int { if case .entries(let feed)? = source { feed.heldBytes } else { 0 } }
 
     // MARK: Output
 
@@ -231,19 +225,19 @@ final class HTTPStream: ChannelListener {
     private func send(events entries: [UInt8]) {
         var output: [UInt8] = []
         events.append(events: entries, to: &output)
-        if !output.isEmpty { send(output) }
+        if !output.isEmpty { send(output, isPaced: true) }
     }
 
-    private func send(_ bytes: [UInt8]) {
+    private func send(_ bytes: [UInt8], isPaced: Bool = false) {
         lastSentAt = context.loop.nowMilliseconds
-        connection.sendUnrequested(bytes)
+        connection.sendUnrequested(bytes, isPaced: isPaced)
     }
 
     /// Sends a sign of life if it has been silent, or gives up on a master that does not answer.
     func sweep(now: Int) {
         if !hasBegun, connection.pool.isAnswerOverdue(askedAt: lastSentAt) { return subscriptionsLost() }
         let interval = context.settings.http.gateway.heartbeatMilliseconds
-        guard hasBegun, interval > 0, now - lastSentAt >= interval else { return }
+        guard hasBegun, interval > 0, now - lastSentAt >= interval, connection.hasRoomForReplies else { return }
         var output: [UInt8] = []
         events.appendHeartbeat(id: eventID, to: &output)
         if !output.isEmpty { send(output) }
@@ -277,11 +271,11 @@ final class HTTPStream: ChannelListener {
 
     func end() {
         connection.unfinished?.stream = nil
-        (nextSlice, requestNext) = (nil, nil)
+        nextSlice = nil
         switch source.take() {
         case .channels(let hub, let topics): hub.forget(self, topics)
         case .archive(let key, _): connection.http.archives.onFirstLoop? { $0.remove(key) }
-        case .link(let link): link.stop()
+        case .entries(let feed): feed.stop()
         case .monitor(let monitor): monitor.stop()
         case nil: break
         }

@@ -31,6 +31,8 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
     public var greeting: () -> [UInt8] = { [] }
     /// Receives each message or reply. The bytes are valid during the call only.
     public var received: (Span<UInt8>) -> Void = { _ in }
+    /// Returns whether a reply is given up of which so many bytes have arrived. A new link is greeted then.
+    public var asksAgain: (_ byteCount: Int) -> Bool = { _ in false }
     /// Called after ``received``, once for all messages that came together.
     public var readingEnded: () -> Void = {}
     /// Called when the link was lost. Another one is being opened.
@@ -181,6 +183,10 @@ public final class PersistentLink: UpstreamLinkOwner, RouterClient, MasterWaiter
             case .malformed(let error): return abandon("unreadable message: \(error.kind)")
             case .incomplete:
                 partial.append(contentsOf: bytes[start...])
+                guard !asksAgain(partial.count) else {
+                    stop()
+                    return self.start()
+                }
                 if partial.count > context.settings.http.maxReplyBytes { abandon("a message larger than http.max_reply allows") }
                 return
             case .reply(_, let end):
