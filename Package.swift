@@ -128,7 +128,7 @@ let package = Package(
                 "Access",
                 "RESP", "Bytes",
             ], swiftSettings: hot),
-        .target(name: "LocalCluster", dependencies: ["EventLoop", "Servers", "RESP", "Bytes"], swiftSettings: strict),
+        .target(name: "LocalCluster", dependencies: ["EventLoop", "HTTP1", "Servers", "RESP", "Bytes"], swiftSettings: strict),
         .executableTarget(
             name: "mastergate",
             dependencies: [

@@ -42,12 +42,7 @@ package struct AccessTable {
     package var text: String {
         let rows: [[String]] = [Self.heading] + respEntrances.flatMap(respRows) + httpEntrances.flatMap(httpRows) + sentinelRows + adminRows
         let cells: [[String]] = rows.map { $0.map { VisibleText.escaped($0, keepingLines: false) } }
-        let widths: [Int] = Self.heading.indices.map { column in cells.map { $0[column].count }.max() ?? 0 }
-        let lines: [String] = cells.map { row in
-            let padded: [String] = zip(row, widths).dropLast().map { $0 + String(repeating: " ", count: $1 - $0.count) }
-            return (padded + row.suffix(1)).joined(separator: "  ")
-        }
-        return lines.joined(separator: "\n") + "\n" + Self.legend
+        return AlignedColumns.lines(cells).joined(separator: "\n") + "\n" + Self.legend
     }
 
     /// Mastergate has no rules for Redis clients: whoever comes in has the rights of a Redis user.

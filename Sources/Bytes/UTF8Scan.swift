@@ -1,23 +1,7 @@
 /// UTF-8 validation (Unicode 15, table 3-7).
 public enum UTF8Scan {
     /// Returns whether `bytes` are valid UTF-8.
-    public static func isValid(_ bytes: Span<UInt8>) -> Bool {
-        bytes.withUnsafeBytes { source in
-            var index = 0
-            while index < source.count {
-                if source.count &- index >= 8, source.loadUnaligned(fromByteOffset: index, as: UInt64.self) & 0x8080_8080_8080_8080 == 0 {
-                    index &+= 8
-                } else if source[index] < 0x80 {
-                    index &+= 1
-                } else {
-                    let (length, isValid) = sequence(at: index, in: source)
-                    guard isValid else { return false }
-                    index &+= length
-                }
-            }
-            return true
-        }
-    }
+    public static func isValid(_ bytes: Span<UInt8>) -> Bool { (try? UTF8Span(validating: bytes)) != nil }
 
     /// Returns the length of the sequence at `index`, which must be a byte above 127. For an invalid sequence it is the length of
     /// the maximal invalid part, which Unicode recommends replacing with one U+FFFD.

@@ -33,12 +33,11 @@ package struct DoctorReport {
     }
 
     package var json: String {
-        let hints: [String] = hints.map { hint, pool in
-            let fields: KeyValuePairs = ["setting": hint.path(for: pool), "value": hint.value, "gain": hint.gain, "price": hint.price]
-            return "{\(fields.map { "\"\($0.key)\":\(FindingText.quoted($0.value))" }.joined(separator: ",")),\"needs_restart\":\(hint.needsRestart)}"
+        let hints: [JSONObject] = hints.map { hint, pool in
+            ["setting": hint.path(for: pool), "value": hint.value, "gain": hint.gain, "price": hint.price, "needs_restart": hint.needsRestart]
         }
-        return "{\"pools\":[\(pools.map(object).joined(separator: ","))],\"findings\":\(FindingText.json(findings)),"
-            + "\"hints\":[\(hints.joined(separator: ","))]}\n"
+        let report: JSONObject = ["pools": pools.map(object), "findings": findings.map(FindingText.json), "hints": hints]
+        return report.line
     }
 
     private var hintLines: [String] {
@@ -98,24 +97,15 @@ package struct DoctorReport {
         return severities.contains(.unchecked) ? "Nothing that could be checked stands in its way." : "Nothing was found that stands in its way."
     }
 
-    private func object(_ pool: PoolEvidence) -> String {
+    private func object(_ pool: PoolEvidence) -> JSONObject {
         let forecast = FailoverForecast(pool)
-        let masters = pool.groups.map {
-            "{\"address\":\(FindingText.quoted($0.master.address)),\"replicas\":\(Self.array($0.replicas.map(\.address)))}"
-        }
-        let fields = [
-            "\"name\":\(FindingText.quoted(pool.settings.name))",
-            "\"masters\":[\(masters.joined(separator: ","))]",
-            "\"sentinels\":\(Self.array(pool.sentinels.map(\.address)))",
-            "\"routes_to\":\(Self.array(pool.settings.routes.map(\.pool)))",
-            "\"failover_ms\":\(forecast.failoverMilliseconds?.description ?? "null")",
-            "\"would_lead\":\(wouldLead(pool)?.description ?? "null")",
-            "\"client_timeout_ms\":\(pool.settings.routes.isEmpty ? forecast.clientTimeoutMilliseconds.description : "null")",
+        let masters: [JSONObject] = pool.groups.map { ["address": $0.master.address, "replicas": $0.replicas.map(\.address)] }
+        let timeout: Int? = pool.settings.routes.isEmpty ? forecast.clientTimeoutMilliseconds : nil
+        return [
+            "name": pool.settings.name, "masters": masters, "sentinels": pool.sentinels.map(\.address), "routes_to": pool.settings.routes.map(\.pool),
+            "failover_ms": forecast.failoverMilliseconds, "would_lead": wouldLead(pool), "client_timeout_ms": timeout,
         ]
-        return "{\(fields.joined(separator: ","))}"
     }
-
-    private static func array(_ texts: [String]) -> String { "[\(texts.map(FindingText.quoted).joined(separator: ","))]" }
 
     private static func seconds(_ milliseconds: Int) -> String { "\(FailoverForecast.seconds(milliseconds)) s" }
 }

@@ -1,6 +1,5 @@
 import Bytes
 import Observability
-import Rendering
 
 /// Findings as `mastergate status` and `mastergate doctor` print them.
 package enum FindingText {
@@ -22,24 +21,11 @@ package enum FindingText {
         return lines + (group.consequences.count > consequencesMax ? ["    and \(group.consequences.count - consequencesMax) more"] : [])
     }
 
-    package static func json(_ findings: [Finding]) -> String {
-        let objects = findings.map { finding in
-            let texts: KeyValuePairs = [
-                "id": finding.id, "severity": finding.severity.name, "pool": finding.pool, "server": finding.server, "problem": finding.problem,
-                "cure": finding.fix.text,
-            ]
-            let steps: [String] = finding.fix.allSteps.map { "{\"text\":\(quoted($0.text)),\"command\":\($0.command.map(quoted) ?? "null")}" }
-            let fields: [String] =
-                texts.map { "\"\($0.key)\":\(quoted($0.value))" }
-                + ["\"steps\":[\(steps.joined(separator: ","))]", "\"cause\":\(finding.cause.map(quoted) ?? "null")"]
-            return "{\(fields.joined(separator: ","))}"
-        }
-        return "[\(objects.joined(separator: ","))]"
-    }
-
-    static func quoted(_ text: String) -> String {
-        var output: [UInt8] = []
-        JSONString.append(text, to: &output)
-        return String(decoding: output, as: UTF8.self)
+    package static func json(_ finding: Finding) -> JSONObject {
+        [
+            "id": finding.id, "severity": finding.severity.name, "pool": finding.pool, "server": finding.server, "problem": finding.problem,
+            "cure": finding.fix.text, "cause": finding.cause,
+            "steps": finding.fix.allSteps.map { ["text": $0.text, "command": $0.command] as JSONObject },
+        ]
     }
 }

@@ -28,7 +28,7 @@ struct KubernetesServer {
     func request(_ method: String, _ target: String, fields: String = "", body: String = "") -> [UInt8]? {
         // It is renewed every hour.
         guard let bytes = try? BoundedFile.read("\(settings.folder)/token") else { return nil }
-        let token = String(decoding: TextEncoding.decoded(bytes).filter { $0 > 0x20 && $0 < 0x7F }, as: UTF8.self)
+        let token = String(decoding: bytes.filter { $0 > 0x20 && $0 < 0x7F }, as: UTF8.self)
         let head = """
             \(method) \(target) HTTP/1.1\r
             Host: \(settings.api.description)\r

@@ -47,7 +47,7 @@ package final class MastergateProcess {
             try Patience.wait("Mastergate to be ready", seconds: seconds) {
                 guard process.isRunning else { return true }
                 do {
-                    let response = try admin("/readyz")
+                    let response = try get("/readyz", at: adminPort)
                     lastAnswer = response.text
                     return response.status == 200
                 } catch {
@@ -64,13 +64,10 @@ package final class MastergateProcess {
         try RESPClient(port: respPort, timeoutMilliseconds: timeoutMilliseconds)
     }
 
-    /// Returns an HTTP client connected to the gateway.
-    package func http(timeoutMilliseconds: Int = 30_000) throws -> HTTPClient {
-        try HTTPClient(port: httpPort, timeoutMilliseconds: timeoutMilliseconds)
+    package func get(_ target: String, at port: UInt16) throws -> HTTPAnswer {
+        let addresses: [SocketAddress] = try Resolver.addresses(of: "127.0.0.1", port: port).get()
+        return try HTTPAnswer(to: "GET", target, on: BlockingStream(anyOf: addresses, timeoutMilliseconds: 30_000))
     }
-
-    /// Returns a page of the admin port.
-    package func admin(_ path: String) throws -> HTTPClient.Response { try HTTPClient(port: adminPort).get(path) }
 
     /// Stops the process with SIGTERM, or kills it if that takes too long.
     package func stop() {

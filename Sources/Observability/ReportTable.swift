@@ -1,3 +1,5 @@
+import Bytes
+
 /// One answer to an operator's question. The page, its JSON, `mastergate status` and the admin port's commands all show these.
 package struct ReportTable: Sendable {
     package enum Cell: Sendable, Equatable {
@@ -36,11 +38,6 @@ package struct ReportTable: Sendable {
     /// - Parameter escape: makes a user's text harmless for a terminal.
     package func lines(now: Int, escape: (String) -> String) -> [String] {
         let all = [columns.map(\.head)] + rows.map { $0.map { escape($0.text(now: now)) } }
-        let widths = columns.indices.map { column in all.map { $0[column].count }.max() ?? 0 }
-        return ["\(title):"]
-            + all.map { row in
-                let line = zip(row, widths).map { "  " + $0 + String(repeating: " ", count: $1 - $0.count) }.joined()
-                return String(line.dropLast(line.reversed().prefix { $0 == " " }.count))
-            }
+        return ["\(title):"] + AlignedColumns.lines(all).map { "  " + $0 }
     }
 }

@@ -276,10 +276,7 @@ private final class ServerLife {
     /// - Throws: ``IOError`` if the clients of the two processes would write to different servers.
     private func beginTakeOver(from predecessor: Predecessor) throws(IOError) {
         control.tenure = .takingOver
-        guard let note = predecessor.note else {
-            return log.warning("the former process is of an earlier release: its clients keep their servers, and cannot be paused")
-        }
-        guard Destinations(text: note).conflict(with: Destinations(configuration.written.settings)) else { return }
+        guard Destinations(text: predecessor.note).conflict(with: Destinations(configuration.written.settings)) else { return }
         let reason = "it would use other servers or routes than the connected clients: change those by a reload, and the rest by an upgrade"
         predecessor.decline(reason)
         throw IOError("upgrade", detail: reason)
@@ -322,7 +319,7 @@ private final class ServerLife {
         upgrade.begin(loop, sockets, Destinations(configuration.written.settings)) { [unowned self] outcome in
             switch outcome {
             case .serves(let processID, let channel):
-                orders = channel.map { SuccessorOrders(control, $0) }
+                orders = SuccessorOrders(control, channel)
                 retire(for: processID)
             case .failed: control.tenure = .inCharge
             }
@@ -383,7 +380,7 @@ private final class ServerLife {
 
     /// Orders reach the former process only through this one, and the successor takes the end of this one for the end of both.
     private func endAfterFormerProcess() {
-        guard isDraining ? control.former.takesOrders : control.former.isRunning else { return end() }
+        guard control.former.isRunning else { return end() }
         formerCheck = LoopTimer(loop, milliseconds: Self.formerCheckMilliseconds) { [unowned self] in endAfterFormerProcess() }
     }
 

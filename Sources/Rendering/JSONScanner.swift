@@ -19,7 +19,7 @@ package struct JSONScanner {
 
     /// Consumes the byte order mark with which some editors begin a file.
     mutating func skipByteOrderMark(in text: Span<UInt8>) {
-        if text.begins(with: "\u{FEFF}") { index = TextEncoding.byteOrderMark.count }
+        if text.begins(with: "\u{FEFF}") { index = "\u{FEFF}".utf8.count }
     }
 
     /// Skips white space and returns the next byte without consuming it; nil at the end.

@@ -31,7 +31,7 @@ struct StatusCommand: ParsableCommand {
 
     func run() throws {
         let answer = try admin.ask("GET", json ? "/?format=json" : "/status?format=text", timeoutMilliseconds: 5000)
-        guard answer.status == 200, answer.text.hasPrefix(json ? "{\"ready\":" : "mastergate: ") else {
+        guard answer.status == 200, json ? answer.text.contains("\"masters\":[") : answer.text.hasPrefix("mastergate: ") else {
             // The admin port refuses in plain text, the gateway in JSON.
             let isOurs = answer.status != 200 && !answer.text.hasPrefix("{")
             StandardStreams.writeError(isOurs ? answer.text : "\(admin.admin) is not an admin port of Mastergate\n")

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Bytes
 import EventLoop
+import FoundationEssentials
 import LocalCluster
 import Settings
 
@@ -25,13 +26,13 @@ struct AdminOptions: ParsableArguments {
     /// Sends one request and returns the response.
     ///
     /// - Throws: `ExitCode` if there is no response, after printing the reason.
-    func ask(_ method: String, _ target: String, timeoutMilliseconds: Int) throws -> HTTPClient.Response {
+    func ask(_ method: String, _ target: String, timeoutMilliseconds: Int) throws -> HTTPAnswer {
         let endpoint = try endpoint()
         do {
             let addresses = try Resolver.addresses(of: endpoint.host, port: endpoint.port).get()
-            let fields = try resolvedToken().map { ["Authorization": "Bearer \($0)"] } ?? [:]
+            let token: String? = try resolvedToken()
             let stream = try BlockingStream(anyOf: addresses, timeoutMilliseconds: timeoutMilliseconds)
-            return try HTTPClient(over: stream).request(method, target, fields: fields)
+            return try HTTPAnswer(to: method, target, token: token, on: stream)
         } catch let error as IOError {
             StandardStreams.writeError("\(error); is Mastergate running, with its admin port at \(admin)?\n")
         }
@@ -41,21 +42,14 @@ struct AdminOptions: ParsableArguments {
     /// Sends an operator's command and prints the response. Exits with an error if the command was refused.
     ///
     /// - Parameter path: on the admin port, if it differs from the command.
-    func give(_ command: String, at path: String? = nil, to masterName: String?, parameter: String? = nil) throws {
-        let parameters = [masterName.map { "master=\(Self.escaped($0))" }, parameter].compactMap(\.self)
-        let query = parameters.isEmpty ? "" : "?" + parameters.joined(separator: "&")
+    func give(_ command: String, at path: String? = nil, to masterName: String?, parameter: URLQueryItem? = nil) throws {
+        var target: URLComponents = URLComponents()
+        target.queryItems = [masterName.map { URLQueryItem(name: "master", value: $0) }, parameter].compactMap(\.self)
         // A pause waits for commands in flight and a failover for the new master. Both respond within 30 s.
-        let answer = try ask("PUT", "/\(path ?? command)\(query)", timeoutMilliseconds: 40_000)
+        let answer = try ask("PUT", "/\(path ?? command)?\(target.percentEncodedQuery ?? "")", timeoutMilliseconds: 40_000)
         if answer.status == 200 { return StandardStreams.writeOutput(answer.text) }
         StandardStreams.writeError("\(command): \(answer.text)")
         throw ExitCode.failure
-    }
-
-    private static func escaped(_ name: String) -> String {
-        name.utf8.map { byte in
-            ASCII.isDigit(byte) || (byte | 0x20 >= 0x61 && byte | 0x20 <= 0x7A) || byte == 0x2D || byte == 0x5F || byte == 0x2E
-                ? String(UnicodeScalar(byte)) : "%" + String(byte >> 4, radix: 16) + String(byte & 15, radix: 16)
-        }.joined()
     }
 
     /// Returns the token, which is written like the setting.
@@ -87,7 +81,7 @@ struct FailoverCommand: ParsableCommand {
     @OptionGroup var admin: AdminOptions
     @Option(help: .onePool) var masterName: String?
     @Flag(help: "Replace a dead master, or move the master although a finding says that something will fail afterwards") var force = false
-    func run() throws { try admin.give("failover", to: masterName, parameter: force ? "force=true" : nil) }
+    func run() throws { try admin.give("failover", to: masterName, parameter: force ? URLQueryItem(name: "force", value: "true") : nil) }
 }
 
 /// `mastergate allow-restore`: keeps every instance from undoing the restoration of a backup.
@@ -102,7 +96,9 @@ struct AllowRestoreCommand: ParsableCommand {
     @OptionGroup var admin: AdminOptions
     @Option(help: .onePool) var masterName: String?
     @Flag(help: "End the permission") var revoke = false
-    func run() throws { try admin.give("allow-restore", at: "allow_restore", to: masterName, parameter: revoke ? "state=off" : nil) }
+    func run() throws {
+        try admin.give("allow-restore", at: "allow_restore", to: masterName, parameter: revoke ? URLQueryItem(name: "state", value: "off") : nil)
+    }
 }
 
 /// `mastergate pause`: holds commands back.

@@ -68,7 +68,7 @@ import Testing
             "Access", "RESP",
             "Bytes",
         ],
-        "LocalCluster": ["EventLoop", "Servers", "RESP", "Bytes", "Glibc"],
+        "LocalCluster": ["EventLoop", "HTTP1", "Servers", "RESP", "Bytes", "Glibc"],
         "mastergate": [
             "Proxy", "AccessReview", "Watch", "Checkup", "Migrator", "Migration", "Routing", "Settings", "LocalCluster", "EventLoop", "RESP", "Bytes",
             "Diagnosis", "Certificates", "ArgumentParser", "Logging",
@@ -96,6 +96,9 @@ import Testing
             ("Moves", ["Contact", "Master", "Pools"]),
         ],
     ]
+
+    /// No request passes through these modules.
+    private static let mayImportEssentials: Set = ["Settings", "Diagnosis", "mastergate"]
 
     /// Files outside EventLoop that may call the C library: for addresses, for memory that grows in place, and for signals and
     /// limits of the process, and to look for the address sanitizer.
@@ -138,6 +141,7 @@ import Testing
                 continue
             }
             for name in file.imports where !allowed.contains(name) && !Self.standard.contains(name) {
+                if name == "FoundationEssentials", Self.mayImportEssentials.contains(file.module) { continue }
                 if name == "Glibc", Self.mayImportGlibc.contains(file.path) { continue }
                 Issue.record("\(file.path) imports \(name)")
             }
@@ -199,7 +203,7 @@ import Testing
     @Test("each C library is imported by one module, and nobody imports Foundation or Dispatch")
     func libraries() {
         let owners = ["CLibevent": "EventLoop", "COpenSSL": "EventLoop", "CYAML": "Settings", "CZlib": "Compression", "CNghttp2": "HTTP2"]
-        let banned: Set = ["Foundation", "FoundationEssentials", "FoundationNetworking", "Dispatch"]
+        let banned: Set = ["Foundation", "FoundationNetworking", "Dispatch"]
         for file in sources {
             for name in file.imports {
                 if let owner = owners[name] { #expect(file.module == owner, "\(file.path) imports \(name)") }

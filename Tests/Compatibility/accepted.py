@@ -48,6 +48,20 @@ IN_THE_PROGRAM: list[Accepted | Undocumented] = [
     ),
     Accepted("v0.9.0", "`redis.read_max_lag: 0` keeps the former behaviour.", [Change("settings", "redis.read_max_lag", "0", "10s")]),
     Accepted("v0.9.0", "`http.token_rights` is now `narrow` by default", [Change("settings", "http.token_rights", "replace", "narrow")]),
+    Accepted(
+        "v0.9.0",
+        "At the admin port, a command with an unknown parameter gets 400",
+        [Change("admin routes", "PUT /pause?pool=a", "200 text/plain", "400 text/plain")],
+    ),
+    Undocumented(
+        "v0.9.0",
+        "Both metrics were always 0, and neither Metrics.md nor the dashboard named them.",
+        [
+            Change("metrics", f"{scene}: mastergate_loop_{name}", kind, None)
+            for scene in ("cache", "cluster", "confirmed_writes", "one_server", "replica_reads", "routes_and_mirror", "sentinels", "two_masters")
+            for name, kind in (("guests", "gauge {}"), ("visits_total", "counter {}"))
+        ],
+    ),
 ]
 
 IN_THE_CONFIGURATIONS: list[Accepted] = []

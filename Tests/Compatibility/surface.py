@@ -260,7 +260,11 @@ def routes_and_mirror(lab: Lab) -> Surface:
     wait("both pools", lambda: all(request(gate.admin, f"/readyz?pool={name}").status == 200 for name in ("a", "b")))
     ask(gate.resp, "SET b:1 1", "SET a 1", "GET a", "ECHO a")
     seen = _without_history(look("routes_and_mirror", gate))
-    return merge(seen, routes(gate, "GET", ["/readyz?pool=a"]), routes(gate, "PUT", ["/faults?state=off", "/pause?pool=a", "/resume?master=a"]))
+    return merge(
+        seen,
+        routes(gate, "GET", ["/readyz?pool=a"]),
+        routes(gate, "PUT", ["/faults?state=off", "/pause?pool=a", "/pause?master=a", "/resume?master=a"]),
+    )
 
 
 def cluster(lab: Lab) -> Surface:

@@ -11,6 +11,7 @@ import json
 import re
 import shutil
 import subprocess
+import tomllib
 from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -22,8 +23,7 @@ if TYPE_CHECKING:
 
 ROOT = Path(__file__).resolve().parents[2]
 RELEASE = "25c6b35"
-LAST_RELEASE = "508d330f"
-LAST_VERSION = "0.8.0"
+LAST_RELEASE: str = tomllib.loads((ROOT / "Tests/Tools/stages.toml").read_text())["last_release"]
 HEADING = "#### The production overlay"
 OVERLAY = "k8s/overlays/production"
 NAMESPACE, PASSWORD = "mastergate", "for-the-test-only"
@@ -126,6 +126,11 @@ def prepare_cluster(cluster: Kubernetes) -> None:
         items.append({"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition", "metadata": metadata, "spec": definition})
     run("kubectl", "apply", "-f", "-", input=json.dumps({"apiVersion": "v1", "kind": "List", "items": items}))
     run("kubectl", "wait", "--for=condition=established", "crd", "--all")
+
+
+def last_version() -> str:
+    chart = run("git", "-C", str(ROOT), "show", f"{LAST_RELEASE}:k8s/helm/mastergate/Chart.yaml")
+    return chart.partition("\nappVersion: ")[2].split()[0]
 
 
 def check_out(release: str, folder: Path) -> Path:

@@ -51,7 +51,7 @@ def make_images(folder, scenarios, program):
         tags = [IMAGES[name]]
         if name == 'mastergate':
             # The manifests of the last release ask for the image of their own version.
-            tags.append(f"{IMAGES[name].rpartition(':')[0]}:{kubernetes_upgrade.LAST_VERSION}")
+            tags.append(f"{IMAGES[name].rpartition(':')[0]}:{kubernetes_upgrade.last_version()}")
             run('podman', 'tag', *tags)
         run('podman', 'save', '--format', 'docker-archive', '-o', place + '.tar', *tags)
     tell('images are made')

@@ -237,7 +237,7 @@ def test_pause_under_load_leaves_nothing_in_flight(cell, kind):
         site.serve(routed(layout, site.servers()) if kind == "routed" else pools(main=layout))
         site.connect().send("BLPOP", "{b}queue", 0)
         with site.load() as replies:
-            for query in ["", "?pool=main"] * 4:
+            for query in ["", "?master=main"] * 4:
                 await_more(replies)
                 expect_equal(site.order("/pause" + query).partition(": ")[2], "paused; nothing is in flight", "the pause")
                 before = count(layout)
@@ -253,10 +253,10 @@ def test_pause_outlasts_reloads(cell):
         sharded = site.servers("sharded")
         site.serve(pools(main=fixed))
         steps = [
-            ("?pool=main", pools(main=sharded), "?pool=main", 1),
-            ("?pool=main", pools(main=fixed), "", 1),
+            ("?master=main", pools(main=sharded), "?master=main", 1),
+            ("?master=main", pools(main=fixed), "", 1),
             ("", pools(added=sharded), "", 2),
-            ("", routed(fixed, sharded), "?pool=main", 2),
+            ("", routed(fixed, sharded), "?master=main", 2),
         ]
         for paused, source, resumed, expected in steps:
             site.order("/pause" + paused)
@@ -264,8 +264,8 @@ def test_pause_outlasts_reloads(cell):
             client = site.held_write()
             site.order("/resume" + resumed)
             expect_equal(client.receive(), expected, f"the write that has waited for {source}")
-        expect_equal(site.order("/resume?pool=added"), "added: resumed", "resuming a removed pool")
-        expect_equal(site.put("/resume?pool=unknown")[0], 404, "resuming an unknown pool")
+        expect_equal(site.order("/resume?master=added"), "added: resumed", "resuming a removed pool")
+        expect_equal(site.put("/resume?master=unknown")[0], 404, "resuming an unknown pool")
 
 
 @alone()

@@ -221,12 +221,12 @@ def test_client_that_waits_for_one_pool_is_counted(cell):
     def held():
         return int(gate.admin("GET", "/metrics").partition('mastergate_held_clients_total{pool="home"} ')[2].split()[0])
 
-    gate.admin("PUT", "/pause?pool=home")
+    gate.admin("PUT", "/pause?master=home")
     gate.catch_up()
     before = held()
     client.send("INCR", cell.key())
     gate.catch_up()
-    gate.admin("PUT", "/resume?pool=home")
+    gate.admin("PUT", "/resume?master=home")
     assert client.receive() == 1
     expect(held() > before, "no client has waited")
 
@@ -267,7 +267,7 @@ def test_only_master_needs_no_name(cell):
 @promise(CALM, [RESP2], where=lambda layout: layout is Routed)
 def test_headline_names_every_pool_in_trouble(cell):
     gate = cell.own_gate({"writes.confirm": "replicas"})
-    gate.admin("PUT", "/pause?pool=home")
+    gate.admin("PUT", "/pause?master=home")
     troubles = ["home: paused", f"bare: no replica of {cell.layout.bare.master.address} is in sync"]
     expect(eventually(lambda: all(words in report(gate, "state_text") for words in troubles)), report(gate, "state_text"))
 

@@ -1,6 +1,6 @@
 /// The ways in which editors and shells save a text.
 enum FileEncoding: CaseIterable {
-    case plain, markedUTF8, littleUTF16, bigUTF16, unmarkedUTF16, littleUTF32
+    case plain, markedUTF8, littleUTF16, bigUTF16, littleUTF32
 
     func bytes(of text: String, lineBreak: String) -> [UInt8] {
         let lines = text.replacing("\n", with: lineBreak)
@@ -10,7 +10,6 @@ enum FileEncoding: CaseIterable {
         case .markedUTF8: Array(marked.utf8)
         case .littleUTF16: marked.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
         case .bigUTF16: marked.utf16.flatMap { [UInt8($0 >> 8), UInt8($0 & 0xFF)] }
-        case .unmarkedUTF16: lines.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
         case .littleUTF32: marked.unicodeScalars.flatMap { scalar in (0..<4).map { UInt8(truncatingIfNeeded: scalar.value >> (8 * $0)) } }
         }
     }

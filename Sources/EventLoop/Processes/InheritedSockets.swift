@@ -9,7 +9,7 @@ public struct InheritedSockets {
     private static let firstDescriptor: Int32 = 3
     private static let countMax = 1024
     static let predecessorVariable = "MASTERGATE_PREDECESSOR"
-    /// Without the prefix of the settings, because an earlier release would take it for a misspelt one.
+    /// Without the prefix of the settings, because it is none.
     static let noteVariable = "PREDECESSOR_NOTE"
 
     private var sockets: [(descriptor: Int32, address: SocketAddress)] = []
@@ -28,7 +28,7 @@ public struct InheritedSockets {
             predecessor = nil
             return
         }
-        let note = getenv(Self.noteVariable).map { String(cString: $0) }
+        let note = getenv(Self.noteVariable).map { String(cString: $0) } ?? ""
         predecessor = isSuccession ? Predecessor(processID: getppid(), descriptor: Self.firstDescriptor + count, note: note) : nil
         for descriptor in Self.firstDescriptor..<(Self.firstDescriptor + count) {
             _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)

@@ -3,10 +3,8 @@ import Glibc
 
 /// Carries short messages between a process and its successor, for as long as both live.
 public final class ProcessChannel: SocketEventHandler {
-    /// The successor's first message if it serves and closes the channel, as releases up to 0.3.0 do.
-    static let serves = "\u{1}"
-    /// Its first message if it serves and keeps the channel. Any other one is its reason for not serving.
-    static let servesAndStays = "\u{2}"
+    /// The successor's first message if it serves. Any other one is its reason for not serving.
+    static let serves = "\u{2}"
     /// A longer message is cut.
     private static let messageBytesMax = 4096
 

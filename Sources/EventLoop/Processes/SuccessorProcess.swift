@@ -7,8 +7,8 @@ import Glibc
 public final class SuccessorProcess {
     /// Result of the start.
     public enum Outcome {
-        /// With the channel to it, unless it is of a release without one.
-        case serves(ProcessChannel?)
+        /// With the channel to it.
+        case serves(ProcessChannel)
         /// The successor ended or did not serve in time; with the reason.
         case failed(String)
     }
@@ -57,10 +57,10 @@ public final class SuccessorProcess {
     }
 
     private func received(_ message: String) {
-        switch message {
-        case ProcessChannel.serves: end(.serves(nil))
-        case ProcessChannel.servesAndStays: end(.serves(channel))
-        default: refusal = message
+        if message == ProcessChannel.serves, let channel {
+            end(.serves(channel))
+        } else {
+            refusal = message
         }
     }
 

@@ -5,15 +5,12 @@ import Glibc
 /// Pages of program files that were read during startup. Parsing settings and dynamic linking touch megabytes of code that a
 /// running proxy never needs again.
 public enum StartupPages {
-    /// Most bytes read of the list of mappings.
-    private static let listBytesMax = 4 << 20
-
     /// Returns these pages to the system. Only unchanged copies of files are dropped, so a page that is needed after all is read
     /// from the file again (madvise(2), `MADV_DONTNEED`).
     public static func release() {
         var mapping: (start: UInt, end: UInt)?
         // The list has thousands of lines, so only those that matter are looked at closely.
-        for line in lines(of: list(of: "/proc/self/smaps")) {
+        for line in lines(of: (try? BoundedFile.read("/proc/self/smaps")) ?? []) {
             switch line[line.startIndex] {
             case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "a")...UInt8(ascii: "f"):
                 let words = words(of: line)
@@ -51,19 +48,5 @@ public enum StartupPages {
         let ends = text.split(separator: "-")
         guard ends.count == 2, let start = UInt(ends[0], radix: 16), let end = UInt(ends[1], radix: 16), start < end else { return nil }
         return (start, end)
-    }
-
-    private static func list(of path: String) -> [UInt8] {
-        let fd = open(path, O_RDONLY | O_CLOEXEC)
-        guard fd >= 0 else { return [] }
-        defer { close(fd) }
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 64 << 10)
-        while bytes.count < listBytesMax {
-            let count = read(fd, &chunk, chunk.count)
-            guard count > 0 else { break }
-            bytes += chunk[..<count]
-        }
-        return bytes
     }
 }

@@ -91,7 +91,7 @@ struct UpstashDialect {
     }
 
     private static func firstByte(_ body: Span<UInt8>) -> UInt8? {
-        let start = body.begins(with: "\u{FEFF}") ? TextEncoding.byteOrderMark.count : 0
+        let start = body.begins(with: "\u{FEFF}") ? "\u{FEFF}".utf8.count : 0
         for index in start..<body.count where body[index] > 0x20 { return body[index] }
         return nil
     }

@@ -65,7 +65,7 @@ final class AdminConsole {
             guard let token, token.matches(shown.span) else { return say(.error("WRONGPASS this is not admin.token")) }
             mayCommand = true
             say(.simpleString("OK"))
-        case "MASTERGATE", "PROXY":
+        case "MASTERGATE":
             let rest = Array(words.dropFirst(2))
             run(words.count > 1 ? words[1].uppercased() : "HELP", rest, endpoint, say)
         default: say(.error("ERR this is Mastergate's admin port; see MASTERGATE HELP. Redis is at listen.address"))
@@ -154,10 +154,9 @@ final class AdminConsole {
             return say(.error("NOPERM this address may not send commands (admin.commands_allow) without AUTH and admin.token"))
         }
         let isLogLevel = name == "LOGLEVEL"
-        let value = (argument ?? "").utf8.map { "%" + String($0 >> 4, radix: 16) + String($0 & 15, radix: 16) }.joined()
-        let parameter: String? = argument == nil ? nil : "\(isLogLevel ? "level" : name == "FAULTS" ? "state" : "master")=\(value)"
-        let query = [parameter, isForced ? "force=true" : nil].compactMap(\.self).joined(separator: "&")
-        endpoint.command(isLogLevel ? "/log_level" : "/\(name.lowercased())", query: query) { page in
+        var parameters: [String: String] = isForced ? ["force": "true"] : [:]
+        parameters[isLogLevel ? "level" : name == "FAULTS" ? "state" : "master"] = argument
+        endpoint.command(isLogLevel ? "/log_level" : "/\(name.lowercased())", parameters) { page in
             let line = page.text.split(separator: "\n").joined(separator: "; ")
             say(page.status == 200 ? .simpleString(line) : .error("ERR \(line)"))
         }

@@ -103,8 +103,9 @@ final class AdminEndpoint {
         switch path {
         case "/livez": done(AdminPage(status: 200, text: "ok\n"))
         case "/readyz", "/healthz":
-            let pool: String? = Self.value("pool", in: query)
-            guard Self.value("holding", in: query) == "ok" else { return done(readiness(of: pool)) }
+            let parameters: [String: String] = Self.parameters(in: query)
+            let pool: String? = parameters["pool"]
+            guard parameters["holding"] == "ok" else { return done(readiness(of: pool)) }
             Readiness.findHoldingPools(control) { [self] in done(readiness(of: pool, holding: $0)) }
         case "/status" where query == "format=text":
             StatusFacts.collect(control) { [control] in done(AdminPage(status: 200, text: StatusText.text(control, $0.report))) }
@@ -171,8 +172,8 @@ final class AdminEndpoint {
     }
 
     /// Runs `path=…` through the gateway as `login=…`, and passes on the response without its head.
-    private func tryCommand(_ query: String, _ peer: SocketAddress?, _ done: @escaping (AdminPage) -> Void) {
-        let (path, login) = (Self.value("path", in: query) ?? "", Self.value("login", in: query) ?? "")
+    private func tryCommand(_ parameters: [String: String], _ peer: SocketAddress?, _ done: @escaping (AdminPage) -> Void) {
+        let (path, login) = (parameters["path"] ?? "", parameters["login"] ?? "")
         guard path.hasPrefix("/"), (path + login).utf8.allSatisfy({ (0x21...0x7E).contains($0) }) else {
             return done(AdminPage(status: 400, text: "path= must be the path of a command, such as /SET/k/v\n"))
         }
@@ -190,27 +191,38 @@ final class AdminEndpoint {
         }
     }
 
-    /// Returns the decoded value of `name` in a query.
-    private static func value(_ name: String, in query: String) -> String? {
-        query.split(separator: "&").last { $0.hasPrefix(name + "=") }.map { text in
+    /// Returns the decoded values of a query by their names.
+    private static func parameters(in query: String) -> [String: String] {
+        var parameters: [String: String] = [:]
+        for part in query.split(separator: "&") {
+            let name: Substring = part.prefix { $0 != "=" }
             var decoded: [UInt8] = []
-            PercentDecoding.append(Array(text.dropFirst(name.count + 1).utf8).span, plusIsSpace: false, to: &decoded)
-            return String(decoding: decoded, as: UTF8.self)
+            PercentDecoding.append(Array(part.dropFirst(name.count + 1).utf8).span, plusIsSpace: false, to: &decoded)
+            parameters[String(name)] = String(decoding: decoded, as: UTF8.self)
         }
+        return parameters
+    }
+
+    /// Runs a command that has come by HTTP.
+    ///
+    /// - Parameter peer: the client's address; nil behind a proxy.
+    func command(_ path: String, query: String, from peer: SocketAddress?, _ done: @escaping (AdminPage) -> Void) {
+        let parameters: [String: String] = Self.parameters(in: query)
+        guard path != "/try" else { return tryCommand(parameters, peer, done) }
+        // A command that misses its `master=` would act on every pool.
+        guard Set(parameters.keys).isSubset(of: ["master", "force", "level", "state"]) else {
+            return done(AdminPage(status: 400, text: "no such parameter; there are master=NAME, force=true, level= and state=\n"))
+        }
+        command(path, parameters, done)
     }
 
     /// Runs an operator's command, and passes the result to `done` on the control loop.
-    ///
-    /// - Parameters:
-    ///   - query: may contain `master=NAME` or `pool=NAME`, which a failover needs if there are several pools.
-    ///   - peer: the client's address; nil behind a proxy.
-    func command(_ path: String, query: String, from peer: SocketAddress? = nil, _ done: @escaping (AdminPage) -> Void) {
+    func command(_ path: String, _ parameters: [String: String], _ done: @escaping (AdminPage) -> Void) {
         if let obstacle = control.tenure.obstacle, ["/failover", "/pause", "/resume", "/reload", "/faults"].contains(path) {
             return done(AdminPage(conflict: obstacle))
         }
-        let poolName = Self.value("master", in: query) ?? Self.value("pool", in: query)
+        let poolName = parameters["master"]
         switch path {
-        case "/try": tryCommand(query, peer, done)
         case "/drain":
             done(AdminPage(status: 200, text: "draining\n"))
             control.beginDrain()
@@ -222,12 +234,12 @@ final class AdminEndpoint {
                 }
             }
         case "/log_level":
-            let name = Self.value("level", in: query) ?? ""
+            let name = parameters["level"] ?? ""
             let isKnown = control.configuration.setLogLevel(name)
             let text = isKnown ? "\(name), until the configuration is read again\n" : "level= must be trace, debug, info, notice, warning or error\n"
             done(AdminPage(status: isKnown ? 200 : 400, text: text))
         case "/faults":
-            let state = Self.value("state", in: query)
+            let state = parameters["state"]
             guard state == "on" || state == "off" else { return done(AdminPage(status: 400, text: "state= must be on or off\n")) }
             control.injectFaults(state == "on") { pools, answer in
                 guard !pools.isEmpty else { return done(AdminPage(status: 404, text: "no service has faults\n")) }
@@ -238,10 +250,10 @@ final class AdminEndpoint {
                 let lines = outcome.problems.isEmpty ? ["reloaded"] : outcome.problems
                 done(AdminPage(status: outcome.problems.isEmpty ? 200 : 409, text: lines.joined(separator: "\n") + "\n"))
             }
-        case "/failover": failOver(poolName, isForced: Self.value("force", in: query) == "true", done)
+        case "/failover": failOver(poolName, isForced: parameters["force"] == "true", done)
         case "/pause": pause(poolName, done)
         case "/resume": resume(poolName, done)
-        case "/allow_restore": allowRestore(poolName, state: Self.value("state", in: query) ?? "on", done)
+        case "/allow_restore": allowRestore(poolName, state: parameters["state"] ?? "on", done)
         default:
             let commands = "/failover /pause /resume /reload /drain /upgrade /log_level /faults /allow_restore"
             done(AdminPage(status: 404, text: "no such command; there are \(commands)\n"))

@@ -8,9 +8,6 @@ extension MetricsPage {
         appendConnections(admissions, counters, to: &page)
         appendMemory(counters, to: &page)
         page.histogram("mastergate_loop_turn_seconds", "Duration of an event loop's turns.", counters.turns)
-        // Dashboards may name these two.
-        page.add("mastergate_loop_guests", .gauge, "Always 0: a client stays on its worker thread.", 0)
-        page.add("mastergate_loop_visits_total", .counter, "Always 0: a client stays on its worker thread.", 0)
         appendHTTP(counters, to: &page)
     }
 

@@ -1,181 +1,104 @@
 import Diagnosis
 import Observability
-import Rendering
 import Sentinel
 import Watch
 
 /// The state of the watch as JSON, for programs.
 enum StatusPage {
-    static func json(_ control: ControlPlane) -> String {
-        var output: [UInt8] = []
-        appendMasters(control, to: &output)
-        output.append(utf8: ",\"findings\":\(FindingText.json(control.health.findings))}\n")
-        return String(decoding: output, as: UTF8.self)
-    }
+    static func json(_ control: ControlPlane) -> String { summary(control, control.health.findings).line }
 
     /// Returns the same, with everything that the status page shows.
     static func json(_ control: ControlPlane, _ facts: StatusFacts) -> String {
-        var output: [UInt8] = []
-        appendMasters(control, to: &output)
-        output.append(utf8: ",\"findings\":\(FindingText.json(facts.findings))")
-        output.append(utf8: ",\"state\":\"\(facts.state.rawValue)\",\"state_text\":")
-        JSONString.append(facts.stateText, to: &output)
-        output.append(utf8: ",\"version\":")
-        JSONString.append(facts.version, to: &output)
-        let (connections, pools) = (facts.counters.connections, facts.counters.allPools)
-        output.append(utf8: ",\"connections\":{\"resp\":\(connections[.resp]),\"http\":\(connections[.http])")
-        output.append(utf8: ",\"upstream\":\(pools.links),\"waiting\":\(pools.clientsWaiting)}")
-        output.append(utf8: ",\"traffic_step_ms\":\(TrafficHistory.stepMilliseconds),\"traffic\":[")
-        for (index, step) in facts.history.steps.enumerated() {
-            let latency = step.latencyMicroseconds.map(String.init) ?? "null"
-            output.append(utf8: "\(index > 0 ? "," : ""){\"commands\":\(step.commands),\"errors\":\(step.errors),\"latency_us\":\(latency)}")
+        let (clients, pools) = (facts.counters.connections, facts.counters.allPools)
+        let connections: JSONObject = ["resp": clients[.resp], "http": clients[.http], "upstream": pools.links, "waiting": pools.clientsWaiting]
+        let traffic: [JSONObject] = facts.history.steps.map { ["commands": $0.commands, "errors": $0.errors, "latency_us": $0.latencyMicroseconds] }
+        let problems: [JSONObject] = facts.problems.map { ["at_ms": $0.atMilliseconds, "count": $0.count, "text": $0.text] }
+        var page: JSONObject = summary(control, facts.findings)
+        page.add([
+            "state": facts.state.rawValue, "state_text": facts.stateText, "version": facts.version, "connections": connections,
+            "traffic_step_ms": TrafficHistory.stepMilliseconds, "traffic": traffic, "problems": problems, "configuration": facts.configuration,
+        ])
+        for table in facts.report.tables {
+            page.members[table.id] = table.rows.map { JSONObject(zip(table.columns, $0).map { ($0.id, value(of: $1)) }) }
         }
-        output.append(utf8: "],\"problems\":[")
-        for (index, line) in facts.problems.enumerated() {
-            if index > 0 { output.append(UInt8(ascii: ",")) }
-            output.append(utf8: "{\"at_ms\":\(line.atMilliseconds),\"count\":\(line.count),\"text\":")
-            JSONString.append(line.text, to: &output)
-            output.append(UInt8(ascii: "}"))
-        }
-        output.append(UInt8(ascii: "]"))
-        for table in facts.report.tables { append(table, to: &output) }
-        output.append(utf8: ",\"configuration\":")
-        JSONString.append(facts.configuration, to: &output)
-        output.append(utf8: "}\n")
-        return String(decoding: output, as: UTF8.self)
+        return page.line
     }
 
-    private static func append(_ table: ReportTable, to output: inout [UInt8]) {
-        output.append(utf8: ",\"\(table.id)\":[")
-        for (index, row) in table.rows.enumerated() {
-            for (place, cell) in row.enumerated() {
-                output.append(utf8: "\(place > 0 ? "," : index > 0 ? ",{" : "{")\"\(table.columns[place].id)\":")
-                switch cell {
-                case .text(let text?), .code(let text?): JSONString.append(text, to: &output)
-                case .count(let number?), .bytes(let number?), .microseconds(let number?), .percent(let number), .moment(let number):
-                    output.append(utf8: "\(number)")
-                default: output.append(utf8: "null")
-                }
-            }
-            output.append(UInt8(ascii: "}"))
+    private static func value(of cell: ReportTable.Cell) -> any Encodable {
+        switch cell {
+        case .text(let text), .code(let text): text
+        case .count(let number), .bytes(let number), .microseconds(let number): number
+        case .percent(let number), .moment(let number): number
         }
-        output.append(UInt8(ascii: "]"))
     }
 
-    private static func appendMasters(_ control: ControlPlane, to output: inout [UInt8]) {
-        output.append(utf8: "{\"ready\":\(Readiness.problem(control) == nil),\"masters\":[")
-        for (index, pool) in control.pools.current.enumerated() {
-            if index > 0 { output.append(UInt8(ascii: ",")) }
-            append(pool.watch.topology, isAnswering: pool.isAnswering, failovers: pool.failovers, to: &output)
-            append(control.pools.writeFacts(of: pool), pool.context.losses, to: &output)
-            if let cluster = control.cluster(of: pool) { append(cluster, to: &output) }
-            output.append(UInt8(ascii: "}"))
+    private static func summary(_ control: ControlPlane, _ findings: [Finding]) -> JSONObject {
+        let masters: [JSONObject] = control.pools.current.map { pool in
+            var master: JSONObject = object(pool.watch.topology)
+            master.add(["answering": pool.isAnswering, "failovers": pool.failovers.map(object)])
+            master.add(object(control.pools.writeFacts(of: pool), pool.context.losses))
+            master.add(control.cluster(of: pool).map(object) ?? [:])
+            return master
         }
-        output.append(utf8: "]")
+        return ["ready": Readiness.problem(control) == nil, "masters": masters, "findings": findings.map(FindingText.json)]
     }
 
-    private static func append(_ topology: Topology, isAnswering: Bool, failovers: [FailoverRecord], to output: inout [UInt8]) {
-        func member(_ name: String, _ text: String?) {
-            output.append(utf8: ",\"\(name)\":")
-            if let text { JSONString.append(text, to: &output) } else { output.append(utf8: "null") }
+    private static func object(_ topology: Topology) -> JSONObject {
+        let replicas: [JSONObject] = topology.replicas.map {
+            [
+                "address": $0.endpoint.description, "online": $0.isOnline, "answering": $0.isAnswering, "offset": $0.offset, "lag_bytes": $0.lagBytes,
+                "flags": $0.flags.joined(separator: ","),
+            ]
         }
-        output.append(utf8: "{\"generation\":\(topology.generation)")
-        member("name", topology.masterName)
-        member("master", topology.master?.endpoint.description)
-        output.append(utf8: ",\"epoch\":\(topology.master?.epoch ?? 0),\"since_ms\":\(topology.sinceMilliseconds)")
-        member("state", topology.masterState == .unknown ? nil : topology.masterState.name)
-        if case .unavailable(let reason) = topology.availability { member("unavailable", reason) }
-        output.append(utf8: ",\"answering\":\(isAnswering),\"quorum\":\(topology.hasQuorum),\"majority\":\(topology.majority)")
-        output.append(utf8: ",\"replicas\":[")
-        for (index, replica) in topology.replicas.enumerated() {
-            output.append(utf8: index > 0 ? ",{" : "{")
-            output.append(
-                utf8: "\"online\":\(replica.isOnline),\"answering\":\(replica.isAnswering),\"offset\":\(replica.offset?.description ?? "null")")
-            output.append(utf8: ",\"lag_bytes\":\(replica.lagBytes.map(String.init) ?? "null")")
-            member("address", replica.endpoint.description)
-            member("flags", replica.flags.joined(separator: ","))
-            output.append(UInt8(ascii: "}"))
+        let sentinels: [JSONObject] = topology.sentinels.map {
+            [
+                "id": $0.id.text, "address": $0.endpoint.description, "answering": $0.isAnswering, "subscribed": $0.isSubscribed,
+                "contradicting": $0.isContradicting, "epoch": $0.claim?.epoch, "claim": $0.claim?.endpoint.description, "last_event": $0.lastEvent,
+            ]
         }
-        output.append(utf8: "],\"paused\":\(topology.isPaused),\"failovers\":[")
-        for (index, record) in failovers.enumerated() {
-            if index > 0 { output.append(UInt8(ascii: ",")) }
-            append(record, to: &output)
+        let state: String? = topology.masterState == .unknown ? nil : topology.masterState.name
+        var master: JSONObject = [
+            "generation": topology.generation, "name": topology.masterName, "master": topology.master?.endpoint.description,
+            "epoch": topology.master?.epoch ?? 0, "since_ms": topology.sinceMilliseconds, "state": state, "quorum": topology.hasQuorum,
+            "majority": topology.majority, "paused": topology.isPaused, "replicas": replicas, "sentinels": sentinels,
+        ]
+        if case .unavailable(let reason) = topology.availability {
+            master.add(["unavailable": reason])
         }
-        output.append(utf8: "],\"sentinels\":[")
-        for (index, sentinel) in topology.sentinels.enumerated() {
-            output.append(utf8: index > 0 ? ",{" : "{")
-            output.append(
-                utf8: "\"answering\":\(sentinel.isAnswering),\"subscribed\":\(sentinel.isSubscribed),\"contradicting\":\(sentinel.isContradicting)")
-            output.append(utf8: ",\"epoch\":\(sentinel.claim.map { String($0.epoch) } ?? "null")")
-            member("id", sentinel.id.text)
-            member("address", sentinel.endpoint.description)
-            member("claim", sentinel.claim?.endpoint.description)
-            member("last_event", sentinel.lastEvent)
-            output.append(UInt8(ascii: "}"))
-        }
-        output.append(utf8: "]")
+        return master
     }
 
-    private static func append(_ writes: [WriteFacts], _ losses: WriteLosses, to output: inout [UInt8]) {
-        func quoted(_ texts: [String]) -> String {
-            texts.map { text in
-                var bytes: [UInt8] = []
-                JSONString.append(text, to: &bytes)
-                return String(decoding: bytes, as: UTF8.self)
-            }.joined(separator: ",")
+    private static func object(_ writes: [WriteFacts], _ losses: WriteLosses) -> JSONObject {
+        let confirmed: [JSONObject] = writes.map {
+            ["master": $0.master, "replicas_in_step": $0.replicasInStep, "concerns": $0.concerns.map(\.text)]
         }
-        let confirmed = writes.map {
-            "{\"master\":\(quoted([$0.master])),\"replicas_in_step\":[\(quoted($0.replicasInStep))],\"concerns\":[\(quoted($0.concerns.map(\.text)))]}"
+        let lost: [JSONObject] = losses.last.map {
+            ["master": $0.master, "bytes": $0.bytes, "since_ms": $0.sinceMilliseconds, "at_ms": $0.atMilliseconds]
         }
-        let lost = losses.last.map {
-            "{\"master\":\(quoted([$0.master])),\"bytes\":\($0.bytes),\"since_ms\":\($0.sinceMilliseconds),\"at_ms\":\($0.atMilliseconds)}"
-        }
-        output.append(utf8: ",\"confirmed_writes\":[\(confirmed.joined(separator: ","))],\"lost_writes\":[\(lost.joined(separator: ","))]")
+        return ["confirmed_writes": confirmed, "lost_writes": lost]
     }
 
-    private static func append(_ cluster: ClusterState, to output: inout [UInt8]) {
-        output.append(utf8: ",\"unserved_slots\":\(cluster.unservedSlotCount),\"shards\":[")
-        for (index, shard) in cluster.shards.enumerated() {
-            output.append(utf8: "\(index > 0 ? "," : ""){\"master\":")
-            JSONString.append(shard.address, to: &output)
-            output.append(utf8: ",\"state\":\"\(shard.state)\"")
-            output.append(utf8: ",\"answering\":\(shard.isAnswering),\"epoch\":\(shard.epoch),\"links\":\(shard.linkCount),\"slots\":[")
-            output.append(utf8: shard.slots.map { "[\($0.lowerBound),\($0.upperBound)]" }.joined(separator: ","))
-            output.append(utf8: "],\"replicas\":[")
-            for (index, replica) in shard.replicas.enumerated() {
-                output.append(utf8: "\(index > 0 ? "," : ""){\"address\":")
-                JSONString.append(replica.address, to: &output)
-                output.append(utf8: ",\"answering\":\(replica.isOnline)}")
-            }
-            output.append(utf8: "]}")
+    private static func object(_ cluster: ClusterState) -> JSONObject {
+        let shards: [JSONObject] = cluster.shards.map { shard in
+            let replicas: [JSONObject] = shard.replicas.map { ["address": $0.address, "answering": $0.isOnline] }
+            return [
+                "master": shard.address, "state": "\(shard.state)", "answering": shard.isAnswering, "epoch": shard.epoch, "links": shard.linkCount,
+                "slots": shard.slots.map { [$0.lowerBound, $0.upperBound] }, "replicas": replicas,
+            ]
         }
-        output.append(UInt8(ascii: "]"))
+        return ["unserved_slots": cluster.unservedSlotCount, "shards": shards]
     }
 
-    private static func append(_ record: FailoverRecord, to output: inout [UInt8]) {
-        func member(_ name: String, _ text: String?) {
-            output.append(utf8: ",\"\(name)\":")
-            if let text { JSONString.append(text, to: &output) } else { output.append(utf8: "null") }
-        }
-        output.append(utf8: "{\"number\":\(record.number),\"began_ms\":\(record.beganAtMilliseconds)")
-        if let slots = record.slots { member("slots", slots) }
-        member("old", record.oldMaster)
-        member("new", record.newMaster)
-        if let lead = record.lead {
-            member("leader", lead.leader)
-            member("not_led_because", lead.reason)
-        }
-        output.append(utf8: ",\"switched_after_ms\":\(record.switchedAfterMilliseconds.map(String.init) ?? "null")")
-        output.append(utf8: ",\"links_cut\":\(record.linksCut),\"clients_held\":\(record.clientsHeld),\"run_again\":\(record.requestsRunAgain)")
-        output.append(
-            utf8: ",\"refused\":\(record.requestsRefused),\"unknown\":\(record.outcomesUnknown),\"dropped_entries\":\(record.droppedEntries)")
-        output.append(utf8: ",\"lost_bytes\":\(record.lostBytes),\"events\":[")
-        for (index, entry) in record.entries.enumerated() {
-            output.append(utf8: "\(index > 0 ? "," : ""){\"ms\":\(entry.milliseconds)")
-            member("source", entry.source)
-            member("text", entry.text)
-            output.append(UInt8(ascii: "}"))
-        }
-        output.append(utf8: "]}")
+    private static func object(_ record: FailoverRecord) -> JSONObject {
+        let events: [JSONObject] = record.entries.map { ["ms": $0.milliseconds, "source": $0.source, "text": $0.text] }
+        var failover: JSONObject = [
+            "number": record.number, "began_ms": record.beganAtMilliseconds, "old": record.oldMaster, "new": record.newMaster,
+            "switched_after_ms": record.switchedAfterMilliseconds, "links_cut": record.linksCut, "clients_held": record.clientsHeld,
+            "run_again": record.requestsRunAgain, "refused": record.requestsRefused, "unknown": record.outcomesUnknown,
+            "dropped_entries": record.droppedEntries, "lost_bytes": record.lostBytes, "events": events,
+        ]
+        failover.add(record.slots.map { ["slots": $0] } ?? [:])
+        failover.add(record.lead.map { ["leader": $0.leader, "not_led_because": $0.reason] } ?? [:])
+        return failover
     }
 }

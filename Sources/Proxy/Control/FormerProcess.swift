@@ -13,7 +13,6 @@ final class FormerProcess {
     init(_ loop: EventLoop) { self.loop = loop }
 
     var isRunning: Bool { process?.isRunning == true }
-    var takesOrders: Bool { channel != nil }
 
     /// Tells `predecessor` that this process serves.
     func replace(_ predecessor: Predecessor) {
@@ -32,8 +31,7 @@ final class FormerProcess {
     }
 
     func give(_ order: ProcessOrder, pool: String? = nil, _ done: @escaping Done = { _ in }) {
-        guard let process, isRunning else { return done(ProcessOrder.Answer()) }
-        guard let channel else { return done(Self.answer(to: order, ofEarlierRelease: process)) }
+        guard let process, let channel, isRunning else { return done(ProcessOrder.Answer()) }
         lastNumber += 1
         let deadline = LoopTimer(loop, milliseconds: order.limitMilliseconds) { [unowned self, number = lastNumber] in
             answered(number, ProcessOrder.Answer(problem: "the former process \(process.processID) still has clients, and does not answer"))
@@ -43,16 +41,4 @@ final class FormerProcess {
     }
 
     private func answered(_ number: Int, _ answer: ProcessOrder.Answer) { awaited.removeValue(forKey: number)?.done(answer) }
-
-    private static func answer(to order: ProcessOrder, ofEarlierRelease process: Predecessor) -> ProcessOrder.Answer {
-        switch order {
-        case .check, .pause, .faultsOn, .faultsOff:
-            let problem = "the former process \(process.processID) still has clients, and its release cannot take commands from a newer process"
-            return ProcessOrder.Answer(problem: problem + ": wait until it has ended, or send it SIGTERM")
-        case .reread, .reload: process.signalReload()
-        // It was never paused. And a planned failover stops its writes at the master, like those of any other instance.
-        case .resume, .hold, .release, .leave: break
-        }
-        return ProcessOrder.Answer()
-    }
 }

@@ -8,8 +8,8 @@ import Logging
 ///        └────────── it ends or times out ──────────┘
 final class Upgrade {
     enum Outcome {
-        /// The process with this ID serves. It gives its orders over the channel, unless it is of an earlier release.
-        case serves(Int32, ProcessChannel?)
+        /// The process with this ID serves. It gives its orders over the channel.
+        case serves(Int32, ProcessChannel)
         case failed(String)
     }
 

@@ -32,6 +32,9 @@ package enum SecretCheck {
     /// - Throws: if it is a mistake for certain.
     static func doubt(about secret: Secret) throws(SettingFault) -> Doubt? {
         guard let text = String(validating: secret.revealedBytes, as: UTF8.self), !text.utf8.contains(0) else {
+            // Random bytes have far fewer.
+            let nulCount: Int = secret.revealedBytes.count { $0 == 0 }
+            guard 3 * nulCount < secret.revealedBytes.count else { throw SettingFault(TextEncoding.lacksMark) }
             return Doubt(message: "is not UTF-8 text, so it is the secret byte for byte; if it is meant as text, save it as UTF-8")
         }
         let bare = InputText.trimmed(InputText.unquoted(text) ?? text)

@@ -12,7 +12,7 @@ struct ManifestFile {
     init(name: String, bytes: [UInt8]) throws(YAMLError) {
         self.name = name
         var nodeCount = 0
-        for (firstLine, text) in Self.manifests(in: TextEncoding.decoded(bytes)) {
+        for (firstLine, text) in Self.manifests(in: try TextEncoding.document(bytes)) {
             let documents: [ParsedDocument]
             do { documents = try ParsedDocument.all(in: text, Self.limits, firstLine: firstLine) } catch {
                 if Self.isForeign(text) { continue }

@@ -1,4 +1,5 @@
 import Bytes
+import FoundationEssentials
 
 /// The kind of objects that a follower asks the API server of Kubernetes for.
 package struct FollowedResource: Hashable, Sendable {
@@ -88,20 +89,22 @@ package struct ResourceFollower: Sendable {
     ///
     /// - Parameter seconds: how long a watch may last.
     package func target(watchSeconds seconds: Int) -> String {
-        let selector = resource.name.map { "&fieldSelector=metadata.name%3D\($0)" } ?? ""
-        switch phase {
-        case .listing(let token):
-            return "\(resource.path)?limit=\(Self.pageSize)\(selector)\(token.isEmpty ? "" : "&continue=\(Self.escaped(token))")"
-        case .watching:
-            return "\(resource.path)?watch=true&allowWatchBookmarks=true&timeoutSeconds=\(seconds)&resourceVersion=\(version)\(selector)"
-        }
+        let parameters: KeyValuePairs<String, String> =
+            switch phase {
+            case .listing(let token): ["limit": "\(Self.pageSize)", "fieldSelector": selector, "continue": token]
+            case .watching:
+                [
+                    "watch": "true", "allowWatchBookmarks": "true", "timeoutSeconds": "\(seconds)", "resourceVersion": version,
+                    "fieldSelector": selector,
+                ]
+            }
+        var target: URLComponents = URLComponents()
+        target.queryItems = parameters.filter { !$0.value.isEmpty }.map { URLQueryItem(name: $0.key, value: $0.value) }
+        // The server would read a plus as a space.
+        return resource.path + "?" + (target.percentEncodedQuery ?? "").replacing("+", with: "%2B")
     }
 
-    private static func escaped(_ text: String) -> String {
-        text.utf8.map {
-            ASCII.isDigit($0) || (0x61...0x7A).contains($0 | 0x20) ? String(UnicodeScalar($0)) : "%" + String(Int($0) + 256, radix: 16).dropFirst()
-        }.joined()
-    }
+    private var selector: String { resource.name.map { "metadata.name=\($0)" } ?? "" }
 
     /// - Parameter now: monotonic milliseconds.
     package mutating func began(status: Int, retryAfter: Int?, now: Int) {

@@ -20,7 +20,7 @@ struct ParsedDocument {
     let isJSON: Bool
 
     /// Returns the only document of a file; nil if it is empty.
-    static func only(in bytes: [UInt8]) throws(YAMLError) -> ParsedDocument? { try all(in: TextEncoding.decoded(bytes), Limits()).first }
+    static func only(in bytes: [UInt8]) throws(YAMLError) -> ParsedDocument? { try all(in: TextEncoding.document(bytes), Limits()).first }
 
     /// Returns the documents that are not empty. What is JSON is read as JSON, because YAML refuses some of it.
     ///

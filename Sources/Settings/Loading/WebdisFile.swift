@@ -63,7 +63,7 @@ package struct WebdisFile {
 
     /// Returns why `bytes` are no JSON; nil if they are, or are empty.
     private func notJSON(_ bytes: [UInt8]) -> SettingsError? {
-        do { if !bytes.isEmpty { _ = try JSONTreeReader.read(TextEncoding.decoded(bytes), ParsedDocument.Limits()) } } catch {
+        do { if !bytes.isEmpty { _ = try JSONTreeReader.read(TextEncoding.document(bytes), ParsedDocument.Limits()) } } catch {
             return error.inFile(name)
         }
         return nil

@@ -43,7 +43,7 @@ package final class LearnedCommands {
 
     /// Lets the master be asked as the user of a client that has an unknown command, if the proxy has no login of its own.
     package func mayAsk(as identity: Int, at pool: UpstreamPool) {
-        inquiry(at: pool).identity = pool.access.lacksLogin ? max(0, identity) : 0
+        inquiry(at: pool).identity = pool.access.askingIdentity(for: identity) ?? 0
     }
 
     /// Asks the masters of `pools` about a command that must wait for the answer.

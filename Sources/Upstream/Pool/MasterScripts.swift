@@ -46,10 +46,7 @@ public final class MasterScripts {
     private var isLoading: Bool { loadingSince != nil }
 
     /// The identity that loads the scripts; nil if the server would serve none that is known.
-    private var loaderIdentity: Int? {
-        if pool.access.lacksLogin { return loaders.current }
-        return pool.access.mayServeOwnUser ? 0 : nil
-    }
+    private var loaderIdentity: Int? { pool.access.askingIdentity(for: loaders.current) }
 
     /// Returns whether a user may call no script yet.
     func areMissing(for identity: Int) -> Bool {

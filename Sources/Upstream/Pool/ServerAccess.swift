@@ -27,6 +27,13 @@ public final class ServerAccess {
     /// Whether only the clients can log in. What the proxy does for a client, it then does as that client's user.
     var lacksLogin: Bool { demandsPassword && lacksPassword }
 
+    /// Returns as which user the proxy asks the server on behalf of the user `client`: as itself if it can log in, and otherwise as that user.
+    /// Nil if the server would serve neither.
+    func askingIdentity(for client: @autoclosure () -> Int?) -> Int? {
+        guard lacksLogin else { return mayServeOwnUser ? 0 : nil }
+        return client().map { max(0, $0) }
+    }
+
     /// Returns whether Redis serves a client that connects now without a password. If that is unknown, opens a link to find out;
     /// waiting clients are notified afterwards.
     public func verdictOnNewcomers() -> DefaultUserAccess.Verdict {

@@ -14,7 +14,7 @@ final class Unblockings {
 
     /// Groups links with blocking commands by the identity that ends those commands: the proxy's own, or else that of their clients.
     func byMessenger(_ links: [(link: UpstreamLink, id: Int)]) -> [(identity: Int, links: [(link: UpstreamLink, id: Int)])] {
-        let groups = Dictionary(grouping: links) { pool.access.lacksLogin ? max(0, $0.link.carried.identity) : 0 }
+        let groups = Dictionary(grouping: links) { pool.access.askingIdentity(for: $0.link.carried.identity) ?? 0 }
         return groups.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 

@@ -69,9 +69,8 @@ final class Demo {
             guard try redis.command("SET", "demo:resp", tag) == .simpleString("OK"),
                 try redis.command("GET", "demo:resp").text == tag
             else { return false }
-            let http = try proxy.http()
-            return try http.get("/SET/demo:http/\(tag)").text == #"{"SET":[true,"OK"]}"#
-                && http.get("/GET/demo:http").text == #"{"GET":"\#(tag)"}"#
+            return try proxy.get("/SET/demo:http/\(tag)", at: proxy.httpPort).text == #"{"SET":[true,"OK"]}"#
+                && proxy.get("/GET/demo:http", at: proxy.httpPort).text == #"{"GET":"\#(tag)"}"#
         }
     }
 

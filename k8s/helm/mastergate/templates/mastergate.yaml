@@ -130,7 +130,7 @@ spec:
             httpGet: {path: /livez, port: admin}
             periodSeconds: 10
             timeoutSeconds: 5
-          # In a failover, clients wait here. Older images ignore the parameter, and have only the threshold for that.
+          # In a failover, clients wait here.
           readinessProbe:
             httpGet: {path: "/readyz?holding=ok", port: admin}
             periodSeconds: 5

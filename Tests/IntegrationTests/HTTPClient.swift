@@ -1,34 +1,35 @@
 import Bytes
 import EventLoop
+import LocalCluster
 
-/// A simple blocking HTTP/1.1 client with one persistent connection, for the demo and for tests.
-package final class HTTPClient {
-    package struct Response {
-        package var status: Int
+/// A simple blocking HTTP/1.1 client with one persistent connection.
+final class HTTPClient {
+    struct Response {
+        var status: Int
         /// Field values by lower-case name.
-        package var fields: [String: String]
-        package var body: [UInt8]
-        package var text: String { String(decoding: body, as: UTF8.self) }
+        var fields: [String: String]
+        var body: [UInt8]
+        var text: String { String(decoding: body, as: UTF8.self) }
     }
 
     private let stream: BlockingStream
     private var buffer: [UInt8] = []
 
     /// - Throws: ``IOError`` if the connection fails.
-    package init(_ address: SocketAddress, timeoutMilliseconds: Int = 10_000) throws {
+    init(_ address: SocketAddress, timeoutMilliseconds: Int = 10_000) throws {
         stream = try BlockingStream(address, timeoutMilliseconds: timeoutMilliseconds)
     }
 
-    package init(over stream: BlockingStream) { self.stream = stream }
+    init(over stream: BlockingStream) { self.stream = stream }
 
     /// - Throws: ``IOError`` if the connection fails.
-    package convenience init(port: UInt16, timeoutMilliseconds: Int = 10_000) throws {
+    convenience init(port: UInt16, timeoutMilliseconds: Int = 10_000) throws {
         guard let ip = IPAddress("127.0.0.1") else { throw IOError("connect", detail: "no loopback") }
         try self.init(SocketAddress(ip, port: port), timeoutMilliseconds: timeoutMilliseconds)
     }
 
     /// Sends a request and reads its response.
-    package func request(_ method: String, _ target: String, fields: [String: String] = [:], body: [UInt8] = []) throws -> Response {
+    func request(_ method: String, _ target: String, fields: [String: String] = [:], body: [UInt8] = []) throws -> Response {
         var head = "\(method) \(target) HTTP/1.1\r\nHost: localhost\r\n"
         for (name, value) in fields { head += "\(name): \(value)\r\n" }
         if !body.isEmpty || method == "POST" || method == "PUT" { head += "Content-Length: \(body.count)\r\n" }
@@ -36,26 +37,26 @@ package final class HTTPClient {
         return try response(hasBody: method != "HEAD")
     }
 
-    package func get(_ target: String) throws -> Response { try request("GET", target) }
+    func get(_ target: String) throws -> Response { try request("GET", target) }
 
     /// Sends raw text, which need not be valid HTTP.
-    package func send(_ text: String) throws { try stream.write(Array(text.utf8)) }
+    func send(_ text: String) throws { try stream.write(Array(text.utf8)) }
 
     /// Sends raw bytes.
-    package func send(bytes: [UInt8]) throws { try stream.write(bytes) }
+    func send(bytes: [UInt8]) throws { try stream.write(bytes) }
 
     /// Closes the sending direction. Responses can still be read.
-    package func endSending() { stream.shutdownWriting() }
+    func endSending() { stream.shutdownWriting() }
 
     /// Returns whatever arrives next, after at most one read.
-    package func readSome() throws -> [UInt8] {
+    func readSome() throws -> [UInt8] {
         if buffer.isEmpty { try fill() }
         defer { buffer = [] }
         return buffer
     }
 
     /// Reads a chunked body after a response's head, up to its end.
-    package func chunks() throws -> [UInt8] {
+    func chunks() throws -> [UInt8] {
         var body: [UInt8] = []
         while true {
             let count = try Int(readLine(), radix: 16) ?? 0
@@ -77,7 +78,7 @@ package final class HTTPClient {
     }
 
     /// Reads the next response.
-    package func response(hasBody: Bool = true) throws -> Response {
+    func response(hasBody: Bool = true) throws -> Response {
         let head = try readHead().split(separator: "\r\n")
         let words = (head.first ?? "").split(separator: " ")
         var fields: [String: String] = [:]
@@ -113,4 +114,12 @@ package final class HTTPClient {
         if bytes.isEmpty { throw IOError("read", detail: "the connection was closed") }
         buffer += bytes
     }
+}
+
+extension MastergateProcess {
+    /// Returns an HTTP client connected to the gateway.
+    func http(timeoutMilliseconds: Int = 30_000) throws -> HTTPClient { try HTTPClient(port: httpPort, timeoutMilliseconds: timeoutMilliseconds) }
+
+    /// Returns a page of the admin port.
+    func admin(_ path: String) throws -> HTTPClient.Response { try HTTPClient(port: adminPort).get(path) }
 }
