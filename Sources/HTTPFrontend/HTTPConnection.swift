@@ -217,7 +217,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             close(CloseReason(reason))
             return leaveLoop()
         }
-        dispatcher.departure.socketFailedBeforeWrites(wasReset: false)
+        dispatcher.noteDeparture(of: owner, in: context) { $0.socketFailedBeforeWrites(wasReset: false) }
         // The socket has dropped its output by then.
         context.loop.atTurnEnd { [self] in streamDrained(socket) }
     }

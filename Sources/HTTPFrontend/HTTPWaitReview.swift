@@ -50,7 +50,7 @@ struct HTTPWaitReview {
     private func reviewEnding(_ peer: ClientWait.Peer, _ socket: StreamSocket) -> Bool {
         // A browser's kernel still takes bytes after a close frame, although the page gets none of them.
         let (next, action) = client.dispatcher.reviewedDeparture(
-            peer, socket, wait, mayStillRead: client.webSocket == nil, hasWrites: mayHaveUnsentWrites,
+            peer, socket, wait, mayStillRead: client.webSocket == nil, writeBytes: mayHaveUnsentWrites ? tailBytes : nil,
             isReplyDue: client.dispatcher.isReplyDue(to: client.owner, in: context, inFlight: client.inFlight.count))
         client.dispatcher.noteDeparture(of: client.owner, in: context) { $0 = next }
         switch action {
@@ -143,6 +143,12 @@ struct HTTPWaitReview {
         let inputBytes: Int = client.inputCount + (client.webSocket?.messageBytes ?? 0)
         client.dispatcher.continueDepartureCheck(of: client.owner, in: context, inputBytes: inputBytes, socket)
         return departure.isChecked
+    }
+
+    private var tailBytes: Int {
+        let parsedBytes: Int = client.unfinished?.backlog.all.reduce(0) { $0 + $1.heldBytes } ?? 0
+        let unparsedBytes: Int = client.inputCount + (client.webSocket?.messageBytes ?? 0)
+        return parsedBytes + unparsedBytes + client.dispatcher.routedTailBytes(of: client.owner, in: context)
     }
 
     /// Requests that are not parsed yet may be writes too.

@@ -31,7 +31,7 @@ final class UnfinishedWork {
             }
         }
 
-        fileprivate var heldBytes: Int {
+        var heldBytes: Int {
             switch self {
             case .run(let command), .subscription(_, let command): command.arguments.count
             case .batch(let batch): batch.heldBytes

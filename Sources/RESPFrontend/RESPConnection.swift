@@ -200,7 +200,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             close(CloseReason(reason))
             return leaveLoop()
         }
-        dispatcher.departure.socketFailedBeforeWrites(wasReset: CloseReason(reason) == .networkError)
+        dispatcher.noteDeparture(of: owner, in: context) { $0.socketFailedBeforeWrites(wasReset: CloseReason(reason) == .networkError) }
         inputEnded()
         // The socket has dropped its output by then.
         context.loop.atTurnEnd { [self] in resumeReplies() }

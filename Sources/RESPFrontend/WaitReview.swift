@@ -41,6 +41,9 @@ struct WaitReview {
         return hasWrites
     }
 
+    /// Nil for a tail without an effect.
+    private var tailBytes: Int? { hasUnfinishedWrites ? client.pendingBytes + client.dispatcher.routedTailBytes(of: client.owner, in: context) : nil }
+
     /// Whether the client will get a reply although its unsent requests are kept back.
     private var isReplyDue: Bool {
         let incompleteCount: Int = client.session.isMidRequest ? 1 : 0
@@ -78,7 +81,7 @@ struct WaitReview {
         peer.isIdleTimeOver = idleLimit > 0 && peer.silentMilliseconds > idleLimit
         peer.isLoginTimeOver = !client.session.isAuthenticated && client.loggedOutMilliseconds > context.settings.client.loginTimeoutMilliseconds
         if peer.input != .open || client.dispatcher.departure.isDoubted {
-            let (departure, action) = client.dispatcher.reviewedDeparture(peer, socket, wait, hasWrites: hasUnfinishedWrites, isReplyDue: isReplyDue)
+            let (departure, action) = client.dispatcher.reviewedDeparture(peer, socket, wait, writeBytes: tailBytes, isReplyDue: isReplyDue)
             client.dispatcher.noteDeparture(of: client.owner, in: context) { $0 = departure }
             switch action {
             case .judgeWait: break

@@ -8,7 +8,7 @@ import Testing
         var gap = 0
         var isPlainTCP = true
         var wantsNoReplies = false
-        var hasWrites = false
+        var writeBytes: Int?
         var wait = ClientWait.inFlight
         /// What each review finds.
         var readings = [InputEnd.Reading.awaitsAcknowledgement]
@@ -20,13 +20,16 @@ import Testing
         Row(age: 600, stage: .doubted),
         Row(age: 700, stage: .awaitsReplies),
         Row(silence: 200, stage: .awaitsReplies),
-        Row(silence: 40, hasWrites: true, stage: .awaitsReplies),
-        Row(silence: 41, hasWrites: true, stage: .doubted),
-        Row(silence: 200, age: nil, hasWrites: true, stage: .awaitsReplies),
+        Row(silence: 40, writeBytes: 100, stage: .awaitsReplies),
+        Row(silence: 41, writeBytes: 100, stage: .doubted),
+        Row(silence: 200, age: nil, writeBytes: 100, stage: .awaitsReplies),
         Row(wantsNoReplies: true, stage: .awaitsReplies),
         Row(wait: .blocked, stage: .awaitsReplies),
         Row(gap: 201, stage: .gaveUp),
-        Row(readings: [.awaitsAcknowledgement, .goesOn], stage: .awaitsReplies),
+        Row(readings: [.awaitsAcknowledgement, .goesOn], stage: .resumed),
+        Row(gap: 201, writeBytes: 100, stage: .gaveUp),
+        Row(gap: 201, writeBytes: 20_000, stage: .doubted),
+        Row(gap: 201, writeBytes: 20_000, readings: [.unasked], stage: .gaveUp),
         Row(readings: [.awaitsAcknowledgement, .over], stage: .gaveUp),
         Row(readings: [.awaitsAcknowledgement, .unasked], stage: .gaveUp),
         Row(readings: [.unasked], stage: .awaitsReplies),
@@ -45,8 +48,8 @@ import Testing
         var departure = Departure()
         for reading in row.readings {
             end.reading = reading
-            if departure.reviewed(peer, row.wait, hasWrites: row.hasWrites, end) == .sendTail {
-                _ = departure.reviewed(peer, row.wait, hasWrites: row.hasWrites, end)
+            if departure.reviewed(peer, row.wait, writeBytes: row.writeBytes, end) == .sendTail {
+                _ = departure.reviewed(peer, row.wait, writeBytes: row.writeBytes, end)
             }
         }
         #expect(departure.stage == row.stage)
@@ -58,7 +61,7 @@ import Testing
         peer.input = .ended
         peer.silentMilliseconds = silence
         var departure = Departure()
-        let actions = (0..<2).map { _ in departure.reviewed(peer, wait, hasWrites: true, InputEnd()) }
+        let actions = (0..<2).map { _ in departure.reviewed(peer, wait, writeBytes: 100, InputEnd()) }
         #expect(actions == [wait == .inFlight && silence > 40 ? .sendTail : .judgeWait, .judgeWait])
     }
 

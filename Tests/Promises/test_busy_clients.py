@@ -160,14 +160,23 @@ def test_tail_of_a_client_that_leaves_in_a_stall_runs_before_a_newer_write(cell,
     expect_equal((cell.stored(cell.key()), dropped(gate)), ("new", {}), "the value, and the dropped commands")
 
 
+@promise(CALM, [RESP2, HTTP], milliseconds=["100", "400"])
+def test_long_tail_of_a_client_that_leaves_in_a_stall_is_dropped(cell, milliseconds):
+    """Redis would run it in turns with the program's next writes, and drops it for a direct client."""
+    commands = [["RPUSH", cell.key(), "x" * 100]] * 500
+    end_in_a_stall(cell, commands, lambda client: client.close(), int(milliseconds) / 1000)
+    expect(eventually(lambda: dropped(cell.last_gate)), "no command is counted as dropped")
+    expect(pushed(cell) < 100, f"{pushed(cell)} writes have run")
+
+
 def ended(gate):
     return re.search(r"^mastergate_client_disconnects_total\S* [1-9]", gate.admin("GET", "/metrics"), re.M)
 
 
 @promise(CALM, [RESP2], history=["0", "100"])
 def test_load_that_pauses_before_its_end_outlasts_a_stall(cell, history):
-    """With a history, so long a pipeline would take a link of its own, which a stalled master does not give."""
-    gate = cell.own_gate({"redis.warm_links": 0})
+    """With a history, so long a pipeline takes a link of its own."""
+    gate = cell.own_gate()
     client = cell.connect(gate)
     client.must("RPUSH", cell.key(), "first")
     for _ in range(int(history)):

@@ -1,11 +1,12 @@
 /// How far a client of either frontend has left, and what that means for its *tail*: the requests that no link has taken yet.
 ///
 ///     unseen ──the end comes before the client has waited──▶ awaitsReplies ──a write is dropped──┐
-///        └──it comes in a stall──▶ doubted ──the client still reads──▲                           ▼
+///        └──it comes in a stall──▶ doubted ──it still reads──▶ resumed ──its socket fails────────┤
 ///                                     └──it had fallen silent, or nothing shows that it reads─▶ gaveUp
 ///
-/// A direct client's tail would be at Redis already, ahead of whatever the program writes next. So in a stall the tail goes out at once, past
-/// all limits that only spare other clients. The stages decide about what cannot go even then, because it awaits a link or earlier replies.
+/// A direct client's short tail would run ahead of whatever the program writes next. So in a stall it goes out at once, past all limits that
+/// only spare other clients. The stages decide about what cannot go even then, and about a long tail: Redis would run that in turns with the
+/// program's next writes, and only while the client takes its replies.
 ///
 /// Every idle client has one, so it takes one byte.
 public struct Departure: Sendable {
@@ -14,6 +15,8 @@ public struct Departure: Sendable {
         case unseen
         /// The client still reads, as in `printf … | nc`. All its requests run.
         case awaitsReplies
+        /// The same after a doubt. A TCP proxy may have answered in the client's place, and then ends the connection a moment later.
+        case resumed
         /// The client may have run into its timeout. Its tail waits until a reply shows whether it still reads.
         case doubted
         /// The client has run into its timeout, or one of its writes was dropped. What is sent from now on could overwrite its next writes.
@@ -43,6 +46,9 @@ public struct Departure: Sendable {
 
     /// How much longer than usual a client must have had no reply for a stall. Timeouts begin at about 50 ms.
     public static let stallMilliseconds: Int = 40
+
+    /// What Redis reads of one connection before it turns to the next (`PROTO_IOBUF_LEN`).
+    private static let shortTailBytesMax: Int = 16 << 10
 
     /// The stage, in the bits below the flags.
     @usableFromInline var bits: UInt8 = 0
@@ -97,6 +103,7 @@ public struct Departure: Sendable {
         self[.hasAborted] = wasReset && !hasEnded
         self[.hasEnded] = true
         self[.isOrphan] = true
+        stage = stage == .resumed ? .gaveUp : stage
     }
 
     /// Notes that a request of the client has been dropped, so that no later one may run.
@@ -112,35 +119,41 @@ public struct Departure: Sendable {
 
     /// Takes another look at a client whose input has ended, or that is doubted. The closures are evaluated only if they matter, which is rare.
     ///
-    /// - Parameter hasWrites: whether the tail may have an effect.
+    /// - Parameter writeBytes: the length of the tail, as far as it has been read; nil if it can have no effect.
     public mutating func reviewed(
-        _ peer: ClientWait.Peer, _ wait: @autoclosure () -> ClientWait, hasWrites: @autoclosure () -> Bool, _ end: @autoclosure () -> InputEnd
+        _ peer: ClientWait.Peer, _ wait: @autoclosure () -> ClientWait, writeBytes: @autoclosure () -> Int?, _ end: @autoclosure () -> InputEnd
     ) -> Action {
         let isStalled: Bool = peer.input != .open && peer.silentMilliseconds > peer.stallMilliseconds && !peer.hasUnsentOutput
-        if isStalled, !sendsTail, !stopsRequests, wait() == .inFlight, hasWrites() {
-            self[.sendsTail] = true
-            return .sendTail
+        var hasLongTail: Bool = false
+        if isStalled, !sendsTail, !stopsRequests, wait() == .inFlight, let byteCount = writeBytes() {
+            hasLongTail = byteCount > Self.shortTailBytesMax || peer.input == .endsUnread
+            guard hasLongTail else {
+                self[.sendsTail] = true
+                return .sendTail
+            }
         }
         switch stage {
         case .unseen where peer.input != .open:
             let isWaiting: Bool = isStalled && !peer.wantsNoReplies && [.inFlight, .redirected].contains(wait())
-            stage = isWaiting ? firstStage(end(), peer) : .awaitsReplies
+            stage = isWaiting ? firstStage(end(), peer, hasLongTail: hasLongTail) : .awaitsReplies
         case .doubted:
             stage = Self.stage(asking: end(), ifNothingAsks: .gaveUp)
-            return stage == .awaitsReplies ? .resume : .judgeWait
+            guard stage == .awaitsReplies else { return .judgeWait }
+            stage = .resumed
+            return .resume
         default: break
         }
         return .judgeWait
     }
 
-    private func firstStage(_ end: InputEnd, _ peer: ClientWait.Peer) -> Stage {
+    private func firstStage(_ end: InputEnd, _ peer: ClientWait.Peer, hasLongTail: Bool) -> Stage {
         // An unread end may have arrived right after the last review.
         let unnoticedMilliseconds: Int = max(end.ageMilliseconds ?? 0, peer.input == .endsUnread ? ClientWait.reviewMilliseconds : 0)
         // A short wait counts only if there are writes to overtake, and if the proxy's own delay is known.
-        let waitMilliseconds: Int = sendsTail && end.ageMilliseconds != nil ? peer.stallMilliseconds : peer.graceMilliseconds
+        let waitMilliseconds: Int = (sendsTail || hasLongTail) && end.ageMilliseconds != nil ? peer.stallMilliseconds : peer.graceMilliseconds
         guard peer.silentMilliseconds - unnoticedMilliseconds > waitMilliseconds else { return .awaitsReplies }
-        // A load ends with its last request, and a timeout comes later. A TCP proxy would acknowledge replies for either client.
-        guard end.gapMilliseconds <= peer.graceMilliseconds else { return .gaveUp }
+        // A load ends with its last request, and a timeout comes later. Behind a TCP proxy, a short tail would have run before that shows.
+        guard end.gapMilliseconds <= peer.graceMilliseconds else { return hasLongTail ? Self.stage(asking: end, ifNothingAsks: .gaveUp) : .gaveUp }
         // Nothing can ask while a new client waits for its link, so the end's time decides alone. TLS sends an alert before any end.
         return Self.stage(asking: end, ifNothingAsks: end.isPlainTCP ? .awaitsReplies : .gaveUp)
     }

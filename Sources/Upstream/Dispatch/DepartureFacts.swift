@@ -10,7 +10,7 @@ extension Dispatcher {
     ///   - isReplyDue: whether a reply will come although the tail is kept back; like the other closures, evaluated only if it matters.
     public func reviewedDeparture(
         _ peer: ClientWait.Peer, _ socket: StreamSocket, _ wait: @autoclosure () -> ClientWait, mayStillRead: Bool = true,
-        hasWrites: @autoclosure () -> Bool, isReplyDue: @autoclosure () -> Bool
+        writeBytes: @autoclosure () -> Int?, isReplyDue: @autoclosure () -> Bool
     ) -> (Departure, Departure.Action) {
         func inputEnd() -> InputEnd {
             if !departure.isDoubted {
@@ -24,9 +24,12 @@ extension Dispatcher {
             return end
         }
         var next: Departure = departure
-        let action: Departure.Action = next.reviewed(peer, wait(), hasWrites: hasWrites(), inputEnd())
+        let action: Departure.Action = next.reviewed(peer, wait(), writeBytes: writeBytes(), inputEnd())
         return (next, action)
     }
+
+    /// Returns how many bytes of the client's tail wait at its router.
+    public func routedTailBytes(of owner: RequestLedger.Owner, in context: LoopContext) -> Int { context.routers[owner]?.backlogBytes ?? 0 }
 
     /// Changes the departure's stage by `event`.
     public mutating func noteDeparture(of owner: RequestLedger.Owner, in context: LoopContext, _ event: (inout Departure) -> Void) {

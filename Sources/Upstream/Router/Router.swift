@@ -468,7 +468,7 @@ public final class Router: MasterWaiter {
 
     /// Notes what the end of the client's input means. The time of a doubt is no wait for a master.
     func inputEnded(as ending: Departure.Stage) {
-        if exchange(&links.ending, with: ending) == .doubted, ending == .awaitsReplies {
+        if exchange(&links.ending, with: ending) == .doubted, ending == .resumed {
             progress.since = context.loop.nowMilliseconds
         }
     }
