@@ -74,6 +74,12 @@ public struct GatewayRouter {
     /// Presents a read with a token as our own dialect does; see ``FileParameters``.
     @inline(never) private func planFile(_ head: RequestHead, in bytes: Span<UInt8>, into command: inout GatewayCommand) -> GatewayPlan {
         let target: Span<UInt8> = bytes.extracting(head.target)
+        defer {
+            if command.presentation.options?.values.contentType == nil {
+                command.presentation.format = .plainText
+                command.presentation.setOption(\.contentType, Array("application/octet-stream".utf8))
+            }
+        }
         do {
             try present(&command, query: RequestTarget(target)?.query ?? 0..<0, of: target, head, in: bytes)
         } catch let answer {
@@ -233,8 +239,11 @@ public struct GatewayRouter {
         _ parameters: QueryParameters, in target: Span<UInt8>, allowsJSONP: Bool, into command: inout GatewayCommand
     ) -> GatewayAnswer? {
         if let type = parameters.type {
-            // Without the ending `.txt`, the elements are the parts of a file.
-            if command.presentation.format != .plainText { command.presentation.format = .binary }
+            // For other types than those of lines, the elements are the parts of a file.
+            let name: [UInt8] = QueryText.decoded(target.extracting(type)).map(ASCII.lowercased)
+            let hasLines: Bool =
+                command.presentation.format == .plainText || name.starts(with: "text/plain".utf8) || name.starts(with: "text/csv".utf8)
+            command.presentation.format = hasLines ? .plainText : .binary
             command.presentation.setOption(\.contentType, rules.isWebdis ? Self.copy(type, of: target) : QueryText.mediaType(target.extracting(type)))
         }
         if let separator = parameters.separator { command.presentation.setOption(\.separator, text(separator, of: target)) }

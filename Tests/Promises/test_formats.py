@@ -119,8 +119,8 @@ def test_text_has_a_line_for_each_element(cell):
     one, none, other = (cell.key(name) for name in ("one", "none", "other"))
     cell.home.master.direct.must("MSET", one, 1, other, 23)
     path = f"/MGET/{one}/{none}/{other}"
-    bodies = [ask(cell.gate(), path + ending).body for ending in (".txt", ".txt?sep=,", ".txt?sep=", ".bin")]
-    expect_equal(bodies, [b"1\n\n23", b"1,,23", b"123", b"123"], "the bodies")
+    bodies = [ask(cell.gate(), path + ending).body for ending in (".txt", ".txt?sep=,", ".txt?sep=", ".bin", "?type=text/csv")]
+    expect_equal(bodies, [b"1\n\n23", b"1,,23", b"123", b"123", b"1\n\n23"], "the bodies")
     cell.home.master.direct.must("SET", one, "two\nlines")
     expect_equal(ask(cell.gate(), f"{path}.txt").status, 406, "the status of a list that would look longer")
 
@@ -192,6 +192,20 @@ def test_backlog_of_large_entries_reaches_a_prompt_reader(cell):
         received = [next(ids, None) for _ in wanted]
     cell.home.master.direct.must("DEL", key)
     expect_equal(received, wanted, "the events of one connection")
+
+
+@alone()
+def test_many_streams_of_large_entries_stay_within_memory_max(cell):
+    gate, keys = cell.own_gate({"memory.max": "64mb"}), [cell.key(f"stream{number}") for number in range(100)]
+    cell.home.master.direct.pipeline(*(["XADD", key, "1-1", "text", "x" * 1_000_000] for key in keys))
+    with contextlib.closing(http.client.HTTPConnection(HOST, gate.http_port, timeout=PATIENCE)) as connection:
+        connection.request("GET", "/XREAD/STREAMS/" + "/".join(keys) + "/0" * len(keys), headers={"Accept": "text/event-stream"})
+        names = (line.split()[1].decode() for line in connection.getresponse() if line.startswith(b"event: "))
+        received = [next(names, None) for _ in keys]
+        cell.home.master.direct.must("XADD", keys[7], "2-1", "text", "last")
+        received.append(next(names, None))
+    cell.home.master.direct.must("DEL", *keys)
+    expect_equal(received, [*keys, keys[7]], "the streams of the events")
 
 
 @alone()

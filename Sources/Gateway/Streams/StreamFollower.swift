@@ -58,7 +58,7 @@ public struct StreamFollower: Equatable {
         }
         let rest = arguments[min(index + 1, arguments.count)...]
         guard !rest.isEmpty, rest.count % 2 == 0 else { return nil }
-        self.count = EntryCount(asked: count)
+        self.count = EntryCount(asked: count, streamCount: rest.count / 2)
         names = Array(rest.prefix(rest.count / 2))
         // Redis would send the entries of a repeated stream twice, and they could not be matched to their positions.
         guard Set(names).count == names.count else { return nil }
@@ -107,12 +107,14 @@ public struct StreamFollower: Equatable {
     /// Returns whether a reply is given up, of which `byteCount` bytes have arrived. The next request asks for less.
     public mutating func givesUpReply(atBytes byteCount: Int) -> Bool { !isLocating && count.givesUpReply(atBytes: byteCount) }
 
-    /// The next request. XREAD blocks without a timeout.
+    /// The next request. An XREAD of all streams blocks without a timeout.
     public var request: [UInt8] {
         var output: [UInt8] = []
         if let place = pending.first {
             CommandWriter.append(
                 [Array("XREVRANGE".utf8), names[place], Array("+".utf8), Array("-".utf8), Array("COUNT".utf8), Array("1".utf8)], to: &output)
+        } else if let place = count.turn {
+            CommandWriter.append(["XREAD", "COUNT", "1", "STREAMS"].map { Array($0.utf8) } + [names[place], ids[place]], to: &output)
         } else {
             let words: [String] = ["XREAD", "COUNT", String(count.value), "BLOCK", "0", "STREAMS"]
             CommandWriter.append(words.map { Array($0.utf8) } + names + ids, to: &output)
@@ -146,7 +148,9 @@ public struct StreamFollower: Equatable {
         }
         var reader = ReplyReader()
         switch reader.next(in: reply) {
-        case .nullArray?, .nullBulkString?, .null?: return true
+        case .nullArray?, .nullBulkString?, .null?:
+            count.replyArrived(byteCount: 0, entryCount: 0)
+            return true
         case .array(let count)?:
             rest = Rest(offset: reader.offset, streamCount: count)
             return true
