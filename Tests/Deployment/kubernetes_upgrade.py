@@ -129,7 +129,7 @@ def prepare_cluster(cluster: Kubernetes) -> None:
 
 
 def last_version() -> str:
-    chart = run("git", "-C", str(ROOT), "show", f"{LAST_RELEASE}:k8s/helm/mastergate/Chart.yaml")
+    chart: str = run("git", "-C", str(ROOT), "show", f"{LAST_RELEASE}:k8s/helm/mastergate/Chart.yaml")
     return chart.partition("\nappVersion: ")[2].split()[0]
 
 
