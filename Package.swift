@@ -49,8 +49,8 @@ let package = Package(
         pure("Cache", ["Forwarding", "RESP", "Bytes"]),
         pure("Durability", ["Forwarding", "RESP", "Bytes"]),
         pure("Routing", ["Forwarding", "RESP", "Access", "Bytes"]),
-        pure("Cluster", ["Routing", "Forwarding", "RESP", "Access", "Bytes"]),
-        pure("Leadership", ["Cluster", "Sentinel", "Servers", "RESP", "Bytes"]),
+        pure("Fanout", ["Routing", "Forwarding", "RESP", "Access", "Bytes"]),
+        pure("Leadership", ["Routing", "Sentinel", "Servers", "RESP", "Bytes"]),
         pure("Gateway", ["HTTP1", "WebSocket", "Rendering", "RESP", "Access", "Bytes"]),
         pure("Settings", ["Rendering", "Access", "Bytes", "CYAML"]),
         pure("Observability", ["RESP", "Bytes"]),
@@ -71,7 +71,7 @@ let package = Package(
         .target(
             name: "Upstream",
             dependencies: [
-                "Logs", "EventLoop", "Cluster", "Routing", "Cache", "Durability", "Forwarding", "Sentinel", "Servers", "Settings", "Observability",
+                "Logs", "EventLoop", "Fanout", "Routing", "Cache", "Durability", "Forwarding", "Sentinel", "Servers", "Settings", "Observability",
                 "Access",
                 "RESP", "Bytes",
                 .product(name: "Logging", package: "swift-log"),
@@ -80,7 +80,7 @@ let package = Package(
         .target(
             name: "RESPFrontend",
             dependencies: [
-                "Upstream", "EventLoop", "Cluster", "Routing", "Cache", "Forwarding", "Settings", "Observability", "Access", "RESP", "Bytes",
+                "Upstream", "EventLoop", "Fanout", "Routing", "Cache", "Forwarding", "Settings", "Observability", "Access", "RESP", "Bytes",
             ],
             swiftSettings: hot),
         .target(
@@ -95,7 +95,7 @@ let package = Package(
         .target(
             name: "Watch",
             dependencies: [
-                "Diagnosis", "Migration", "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Forwarding", "Sentinel",
+                "Diagnosis", "Migration", "Logs", "Certificates", "EventLoop", "Routing", "Durability", "Forwarding", "Sentinel",
                 "Servers",
                 "Leadership", "Settings", "Observability", "Access", "RESP", "Bytes",
                 .product(name: "Logging", package: "swift-log"),
@@ -124,7 +124,7 @@ let package = Package(
         .target(
             name: "Migrator",
             dependencies: [
-                "Migration", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Sentinel", "Servers", "Settings", "Observability",
+                "Migration", "Certificates", "EventLoop", "Routing", "Durability", "Sentinel", "Servers", "Settings", "Observability",
                 "Access",
                 "RESP", "Bytes",
             ], swiftSettings: hot),
@@ -145,7 +145,7 @@ let package = Package(
         .target(name: "CMeasurement", path: "Tests/Benchmarks/CMeasurement"),
         .executableTarget(
             name: "benchmarks",
-            dependencies: ["CMeasurement", "Gateway", "HTTP1", "Rendering", "Cluster", "Routing", "Cache", "Forwarding", "RESP", "Bytes"],
+            dependencies: ["CMeasurement", "Gateway", "HTTP1", "Rendering", "Fanout", "Routing", "Cache", "Forwarding", "RESP", "Bytes"],
             path: "Tests/Benchmarks/HotPaths", swiftSettings: hot),
 
         tests("BytesTests", ["Bytes", "TestSupport"]),
@@ -159,9 +159,9 @@ let package = Package(
         tests("SentinelTests", ["Sentinel", "Servers", "RESP", "Bytes"]),
         tests("ForwardingTests", ["Forwarding", "Cache", "RESP", "Access", "Bytes", "TestSupport"]),
         tests("DurabilityTests", ["Durability", "Sentinel", "Servers", "Forwarding", "RESP", "Bytes", "TestSupport"]),
-        tests("LeadershipTests", ["Leadership", "Cluster", "Sentinel", "Servers", "RESP", "Bytes"]),
+        tests("LeadershipTests", ["Leadership", "Routing", "Sentinel", "Servers", "RESP", "Bytes"]),
         tests("MigrationTests", ["Migration", "Servers", "RESP", "TestSupport"]),
-        tests("ClusterTests", ["Cluster", "Routing", "Forwarding", "RESP", "Bytes", "TestSupport"]),
+        tests("FanoutTests", ["Fanout", "Routing", "Forwarding", "RESP", "Bytes", "TestSupport"]),
         tests("GatewayTests", ["Gateway", "HTTP1", "Rendering", "RESP", "Access", "Bytes", "TestSupport"]),
         tests("SettingsTests", ["Settings", "Access", "Bytes", "TestSupport"]),
         tests("ObservabilityTests", ["Observability", "Bytes"]),

@@ -1,5 +1,5 @@
 import Bytes
-import Cluster
+import Routing
 
 /// What the masters of a Redis Cluster say of one among them.
 package struct ClusterPanel: Sendable {

@@ -1,6 +1,6 @@
 import Bytes
-import Cluster
 import RESP
+import Routing
 import Settings
 
 /// The masters of a Redis Cluster at rest, as one node reports them.

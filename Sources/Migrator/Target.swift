@@ -1,4 +1,3 @@
-import Cluster
 import Migration
 import RESP
 import Routing

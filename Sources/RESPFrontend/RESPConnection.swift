@@ -1,6 +1,6 @@
 import Bytes
-import Cluster
 import EventLoop
+import Fanout
 import Forwarding
 import Observability
 import RESP

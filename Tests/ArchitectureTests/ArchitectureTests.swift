@@ -20,8 +20,8 @@ import Testing
         "Durability": ["Forwarding", "RESP", "Bytes"],
         "Cache": ["Forwarding", "RESP", "Bytes"],
         "Routing": ["Forwarding", "RESP", "Access", "Bytes"],
-        "Cluster": ["Routing", "Forwarding", "RESP", "Access", "Bytes"],
-        "Leadership": ["Cluster", "Sentinel", "Servers", "RESP", "Bytes"],
+        "Fanout": ["Routing", "Forwarding", "RESP", "Access", "Bytes"],
+        "Leadership": ["Routing", "Sentinel", "Servers", "RESP", "Bytes"],
         "Gateway": ["HTTP1", "WebSocket", "Rendering", "RESP", "Access", "Bytes"],
         "Settings": ["Rendering", "Access", "Bytes", "CYAML"],
         "Observability": ["RESP", "Bytes"],
@@ -32,12 +32,12 @@ import Testing
         "Logs": ["EventLoop", "Rendering", "Observability", "Bytes", "Logging"],
         "Certificates": ["EventLoop", "Settings", "Observability", "Logging"],
         "Upstream": [
-            "Logs", "EventLoop", "Cluster", "Routing", "Cache", "Durability", "Forwarding", "Sentinel", "Servers", "Settings", "Observability",
+            "Logs", "EventLoop", "Fanout", "Routing", "Cache", "Durability", "Forwarding", "Sentinel", "Servers", "Settings", "Observability",
             "Access", "RESP",
             "Bytes", "Logging",
         ],
         "RESPFrontend": [
-            "Upstream", "EventLoop", "Cluster", "Routing", "Cache", "Forwarding", "Settings", "Observability", "Access", "RESP", "Bytes",
+            "Upstream", "EventLoop", "Fanout", "Routing", "Cache", "Forwarding", "Settings", "Observability", "Access", "RESP", "Bytes",
         ],
         "HTTPFrontend": [
             "Upstream", "EventLoop", "Gateway", "Routing", "Forwarding", "Settings", "Observability", "Compression", "Rendering", "HTTP1", "HTTP2",
@@ -46,7 +46,7 @@ import Testing
         "AccessReview": ["HTTPFrontend", "Gateway", "Settings", "Access", "RESP", "Bytes"],
         "Watch": [
             "Diagnosis", "Leadership",
-            "Migration", "Logs", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Forwarding", "Sentinel", "Servers", "Settings",
+            "Migration", "Logs", "Certificates", "EventLoop", "Routing", "Durability", "Forwarding", "Sentinel", "Servers", "Settings",
             "Observability", "Access",
             "RESP",
             "Bytes",
@@ -64,7 +64,7 @@ import Testing
             "Sentinel", "Servers", "Settings", "Observability", "Rendering", "HTTP1", "Access", "RESP", "Bytes", "Logging",
         ],
         "Migrator": [
-            "Migration", "Certificates", "EventLoop", "Cluster", "Routing", "Durability", "Sentinel", "Servers", "Settings", "Observability",
+            "Migration", "Certificates", "EventLoop", "Routing", "Durability", "Sentinel", "Servers", "Settings", "Observability",
             "Access", "RESP",
             "Bytes",
         ],
@@ -109,7 +109,7 @@ import Testing
 
     /// The imports allowed in benchmarks. They measure only pure modules: no sockets, no clocks of their own and no libevent.
     private static let benchmarksMayImport: Set = [
-        "Cluster", "Routing", "Cache", "CMeasurement", "Gateway", "HTTP1", "Rendering", "Forwarding", "RESP", "Bytes",
+        "Fanout", "Routing", "Cache", "CMeasurement", "Gateway", "HTTP1", "Rendering", "Forwarding", "RESP", "Bytes",
     ]
 
     // Each test gets a new instance of the suite, which must not read the whole tree again.

@@ -1,6 +1,6 @@
 import Bytes
-import Cluster
 import RESP
+import Routing
 import Servers
 import Testing
 

@@ -40,7 +40,7 @@ SIMULATION_TARGET = "SimulationTests"
 REAL_SENTINELS = "SimulationTests.RealSentinelTests"
 # With the thread sanitizer, the hundreds of names of a lying sentinel take most of a core.
 SOLITARY_SUITES: set[str] = {"LyingSentinels"}
-LONGEST_GROUPS = ("TwinTests", "StormTests", "ClusterTests", "RescueTests", "ReadSimulationTests", "IdleCostTests", "CleanLink")
+LONGEST_GROUPS = ("TwinTests", "StormTests", "FanoutTests", "RescueTests", "ReadSimulationTests", "IdleCostTests", "CleanLink")
 # A larger suite is divided, so that no process is left to run alone at the end.
 TESTS_PER_JOB = 6
 # At the lowest priority, any busy program beside the tests would starve them.

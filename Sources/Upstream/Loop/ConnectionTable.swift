@@ -1,4 +1,4 @@
-import Cluster
+import Fanout
 import Forwarding
 import Observability
 

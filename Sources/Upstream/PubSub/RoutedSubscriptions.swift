@@ -1,5 +1,5 @@
-import Cluster
 import EventLoop
+import Fanout
 import Forwarding
 import RESP
 import Routing

@@ -1,5 +1,5 @@
 import Bytes
-import Cluster
+import Fanout
 import Forwarding
 import RESP
 import Routing

@@ -1,5 +1,5 @@
 import Bytes
-import Cluster
+import Routing
 import Servers
 
 /// Asks the nodes of a cluster at the pace of ``ClusterPace``, and asks a node for the map as soon as anything suggests that it has changed.

@@ -1,8 +1,8 @@
 import Bytes
-import Cluster
 import Durability
 import Observability
 import RESP
+import Routing
 import Servers
 
 extension ClusterWatch: FailoverArbiter {

@@ -1,6 +1,6 @@
 import Bytes
-import Cluster
 import Observability
+import Routing
 import Servers
 
 /// The failovers of each shard, for the status page, the log and the metrics.

@@ -1,5 +1,4 @@
 import Bytes
-import Cluster
 import EventLoop
 import Routing
 import Servers

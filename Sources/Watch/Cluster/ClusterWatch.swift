@@ -1,5 +1,4 @@
 import Bytes
-import Cluster
 import Diagnosis
 import EventLoop
 import Leadership

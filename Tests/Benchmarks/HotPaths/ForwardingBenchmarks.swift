@@ -1,6 +1,6 @@
 import Bytes
 import Cache
-import Cluster
+import Fanout
 import Forwarding
 import RESP
 import Routing

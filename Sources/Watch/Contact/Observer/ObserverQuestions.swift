@@ -1,6 +1,6 @@
-import Cluster
 import Forwarding
 import RESP
+import Routing
 import Servers
 
 /// Turns the topics of a round into commands, and their replies into a ``ServerReport``. It knows no socket and no clock.

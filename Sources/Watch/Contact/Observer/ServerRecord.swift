@@ -1,6 +1,6 @@
 import Bytes
-import Cluster
 import EventLoop
+import Routing
 import Servers
 
 /// What one Redis server has last said, by whichever address it was asked. Another process at the same address has another record.

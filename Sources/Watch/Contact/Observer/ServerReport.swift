@@ -1,5 +1,5 @@
-import Cluster
 import RESP
+import Routing
 import Servers
 
 /// What a server has answered in one round of its observer. Only the fields of the round's topics are filled.
