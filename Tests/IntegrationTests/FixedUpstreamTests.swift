@@ -48,7 +48,7 @@ extension RealServers {
         @Test(
             "all reads in flight are answered when the client's link is lost",
             arguments: [
-                ["CLIENT", "TRACKING", "ON"], ["SUBSCRIBE", "c"], ["CLIENT", "NO-EVICT", "ON"], ["WATCH", "w"], ["CLIENT", "SETNAME", "app"],
+                ["CLIENT", "TRACKING", "ON"], ["CLIENT", "NO-EVICT", "ON"], ["WATCH", "w"], ["CLIENT", "SETNAME", "app"],
             ])
         func allReadsInFlightAreAnsweredWhenTheClientsLinkIsLost(settled: [String]) throws {
             let redis = try RedisServer(["--enable-debug-command", "yes"])

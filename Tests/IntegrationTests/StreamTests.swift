@@ -124,7 +124,7 @@ extension RealServers {
             let payload = String(repeating: "x", count: 200_000)
             for number in 0..<100 {
                 try direct.command("PUBLISH", "big", payload + "\(number)")
-                #expect(try text(quick).hasSuffix("x\(number)"))
+                #expect(try text(quick).hasSuffix("x\(number)\n"))
             }
             #expect(try proxy.metric("mastergate_client_output_limit_disconnects_total") == 1)
             #expect(throws: CorpusConnection.Trouble.self) { for _ in 0..<101 { _ = try slow.chunk() } }
