@@ -26,6 +26,11 @@ import Testing
         #expect(abandoned([(0, write)], at: 5000, lacksMaster: false) == nil)
     }
 
+    @Test("an EXEC stands for the writes that are queued") func commit() {
+        let exec = CommandWriter.encode("EXEC")
+        #expect(abandoned([(0, exec)], at: 1000) == exec.count)
+    }
+
     @Test("a write that has returned from a lost link counts from when it was sent") func returned() {
         var held = HeldWrites()
         held.returned([.resend(write)], sentAt: 0, .standard)

@@ -10,13 +10,16 @@ import Testing
 
     private static let environment = ProcessInfo.processInfo.environment
     private static let seeds = Seeds.range(count: 40)
+    /// Only the first seeds and this one are known to have every outcome.
+    private static let seedThatReplacesSentinel: UInt64 = 67
+    private static let hasEveryOutcome = seeds.lowerBound == 0 && seeds.count >= 40
 
     @Test("clients are told the truth, and once all is healthy the right master is served without a hold") func storms() throws {
         var faults: Set<Storm.Fault> = []
         var seedings: Set<Seeding> = []
         var outcomes: Set<String> = []
         let exceptions = ExceptionCounts()
-        for seed in Self.seeds {
+        for seed in Array(Self.seeds) + (Self.hasEveryOutcome ? [Self.seedThatReplacesSentinel] : []) {
             let loops = try World.run(seed: seed) { world in
                 world.timeline.isTracing = Self.seeds.count == 1
                 let storm = try Storm(world)
@@ -38,8 +41,7 @@ import Testing
                 .oldRead: 26, .readLostTwice: 2, .runAtFormerMaster: 106, .readBeforeWrite: 116, .subscriberAtSameMaster: 35, .errorAfterLeaving: 617,
                 .holdAcrossReload: 3,
             ])
-        // Only the first seeds are known to have every outcome.
-        guard Self.seeds.lowerBound == 0, Self.seeds.count >= 40 else { return }
+        guard Self.hasEveryOutcome else { return }
         #expect(faults == Set(Storm.Fault.allCases))
         #expect(seedings == Set(Seeding.allCases))
         let replies = ["success", "UNKNOWN", "NOMASTER", "EXECABORT", "null EXEC"]

@@ -81,6 +81,8 @@ extension CommandKinds {
         guard let reach = KeyReach(request, fullTable) else { return true }
         let name: Span<UInt8> = request.extracting(reach.name)
         let publishes: Bool = ASCII.equalsIgnoringCase(name, "PUBLISH") || ASCII.equalsIgnoringCase(name, "SPUBLISH")
-        return (reach.mayWrite || publishes) && !blocks(request)
+        // The writes of a transaction may have been queued before the wait.
+        let commits: Bool = ASCII.equalsIgnoringCase(name, "EXEC")
+        return (reach.mayWrite || publishes || commits) && !blocks(request)
     }
 }
