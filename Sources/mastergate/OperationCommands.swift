@@ -47,6 +47,11 @@ struct AdminOptions: ParsableArguments {
         target.queryItems = [masterName.map { URLQueryItem(name: "master", value: $0) }, parameter].compactMap(\.self)
         // A pause waits for commands in flight and a failover for the new master. Both respond within 30 s.
         let answer = try ask("PUT", "/\(path ?? command)?\(target.percentEncodedQuery ?? "")", timeoutMilliseconds: 40_000)
+        // The gateway takes the path for a command of Redis, and answers in JSON.
+        guard !answer.text.hasPrefix("{") else {
+            StandardStreams.writeError("\(admin) is not an admin port of Mastergate\n")
+            throw ExitCode.failure
+        }
         if answer.status == 200 { return StandardStreams.writeOutput(answer.text) }
         StandardStreams.writeError("\(command): \(answer.text)")
         throw ExitCode.failure

@@ -151,7 +151,7 @@ extension RealServers {
             #expect(json.contains(#""master":"127.0.0.1:\#(cluster.servers[0].port)""#))
             #expect(json.contains(#""nodes":[{"address":"127.0.0.1:\#(cluster.servers[0].port)""#))
             #expect(try run("health", "--live").output == "ok\n")
-            for command in [["health"], ["status"], ["status", "--json"]] {
+            for command in [["health"], ["status"], ["status", "--json"], ["pause"]] {
                 let elsewhere = try Program.run(command + ["--admin", "127.0.0.1:\(proxy.httpPort)"], in: cluster.folder)
                 #expect(elsewhere.code == 1 && elsewhere.output.contains("is not an admin port"), "\(elsewhere.output)")
             }

@@ -5,14 +5,16 @@ enum TextEncoding {
     static let lacksMark: String = "has NUL bytes, like UTF-16 without a byte order mark; save it as UTF-8"
 
     /// Foundation heeds a mark only where it opens the file itself, and ours may be a pipe or a field of a Secret.
-    private static let marks: [(bytes: [UInt8], encoding: String.Encoding)] = [
-        ([0xFF, 0xFE, 0, 0], .utf32LittleEndian), ([0, 0, 0xFE, 0xFF], .utf32BigEndian), ([0xFF, 0xFE], .utf16LittleEndian),
-        ([0xFE, 0xFF], .utf16BigEndian), ([0xEF, 0xBB, 0xBF], .utf8), ([], .utf8),
+    private static let marks: [(bytes: [UInt8], encoding: String.Encoding, unitBytes: Int)] = [
+        ([0xFF, 0xFE, 0, 0], .utf32LittleEndian, 4), ([0, 0, 0xFE, 0xFF], .utf32BigEndian, 4), ([0xFF, 0xFE], .utf16LittleEndian, 2),
+        ([0xFE, 0xFF], .utf16BigEndian, 2), ([0xEF, 0xBB, 0xBF], .utf8, 1), ([], .utf8, 1),
     ]
 
     /// Returns the text of a file in UTF-8, without a byte order mark, and with LF for each CR LF. Bytes that are no text stay as they are.
     static func decoded(_ bytes: [UInt8]) -> [UInt8] {
-        let text: String? = marks.first { bytes.starts(with: $0.bytes) }.flatMap { String(bytes: bytes[$0.bytes.count...], encoding: $0.encoding) }
+        // Foundation would drop an incomplete last character.
+        guard let mark = marks.first(where: { bytes.starts(with: $0.bytes) }), bytes.count.isMultiple(of: mark.unitBytes) else { return bytes }
+        let text: String? = String(bytes: bytes[mark.bytes.count...], encoding: mark.encoding)
         return text.map { Array($0.utf8).replacing("\r\n".utf8, with: "\n".utf8) } ?? bytes
     }
 
