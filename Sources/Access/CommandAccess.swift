@@ -13,6 +13,11 @@ public struct CommandAccess: Sendable, Equatable {
     public let mapsUsers: Bool
     /// Whether any rule is about `@admin`.
     public let namesAdministrative: Bool
+    /// The places of the rules without a login, and of the others by their logins.
+    private let general: [Int]
+    private let byLogin: SecretTable
+    /// The commands whose subcommands a rule names.
+    private let containers: Set<[UInt8]>
 
     public init(rules: [CommandRule] = [], allowsByDefault: Bool = true) {
         self.rules = rules
@@ -21,6 +26,9 @@ public struct CommandAccess: Sendable, Equatable {
         hasRestrictions = rules.contains { $0.keyPatterns != nil || $0.channelPatterns != nil || $0.databases != nil }
         mapsUsers = rules.contains { $0.redisUser != nil }
         namesAdministrative = rules.contains { ($0.allowed + $0.denied).contains(.administrative) }
+        general = rules.indices.filter { rules[$0].login == nil }
+        byLogin = SecretTable(rules.map(\.login))
+        containers = Set(rules.flatMap { $0.allowed + $0.denied }.compactMap { if case .named(let name, _?) = $0 { name } else { nil } })
     }
 
     /// Whether everyone may run everything, so that no check is needed.
@@ -36,7 +44,7 @@ public struct CommandAccess: Sendable, Equatable {
         -> Bool
     {
         var isAllowed = allowsByDefault
-        for rule in rules where rule.holds(for: address, login) {
+        for rule in holding(for: address, login) {
             for command in rule.allowed where command.stands(for: name, second, isAdministrative: isAdministrative) { isAllowed = true }
             for command in rule.deniedWithAliases where command.stands(for: name, second, isAdministrative: isAdministrative) { isAllowed = false }
         }
@@ -44,24 +52,20 @@ public struct CommandAccess: Sendable, Equatable {
     }
 
     /// Returns whether any rule names this login, whatever the client's address.
-    public func names(login: Span<UInt8>) -> Bool {
-        var isNamed = false
-        for rule in rules { if let secret = rule.login, secret.matches(login) { isNamed = true } }
-        return isNamed
-    }
+    public func names(login: Span<UInt8>) -> Bool { !byLogin.places(of: login).isEmpty }
 
     /// Returns whether a rule for a network, and for every login, allows this client anything.
     public func namesNetwork(of address: SourceAddress) -> Bool {
-        rules.contains { $0.range != nil && !$0.allowed.isEmpty && $0.holds(for: address, Span()) }
+        holding(for: address, Span()).contains { $0.range != nil && !$0.allowed.isEmpty }
     }
 
     /// Returns whether a rule with a login applies to this client, so that the login is known.
-    public func knows(_ address: SourceAddress, login: Span<UInt8>) -> Bool { rules.contains { $0.login != nil && $0.holds(for: address, login) } }
+    public func knows(_ address: SourceAddress, login: Span<UInt8>) -> Bool { byLogin.places(of: login).contains { rules[$0].covers(address) } }
 
     /// Returns the databases, keys and channels that a client may use. Of several applicable rules that restrict them, the last one counts.
     public func restriction(of address: SourceAddress, login: Span<UInt8>) -> AccessRestriction {
         var restriction = AccessRestriction()
-        for rule in rules where rule.holds(for: address, login) {
+        for rule in holding(for: address, login) {
             if let patterns = rule.keyPatterns { restriction.keyPatterns = patterns }
             if let patterns = rule.channelPatterns { restriction.channelPatterns = patterns }
             if let numbers = rule.databases {
@@ -76,7 +80,7 @@ public struct CommandAccess: Sendable, Equatable {
     /// the last counts.
     public func redisUser(of address: SourceAddress, login: Span<UInt8>) -> RedisUser? {
         var user: RedisUser?
-        for rule in rules where rule.redisUser != nil && rule.holds(for: address, login) { user = rule.redisUser }
+        for rule in holding(for: address, login) where rule.redisUser != nil { user = rule.redisUser }
         return user
     }
 
@@ -84,7 +88,7 @@ public struct CommandAccess: Sendable, Equatable {
     public func denials(of address: SourceAddress, login: Span<UInt8>) -> [CommandRule.CommandName]? {
         var allowsOthers = allowsByDefault
         var denied: [CommandRule.CommandName] = []
-        for rule in rules where rule.holds(for: address, login) {
+        for rule in holding(for: address, login) {
             for command in rule.allowed {
                 if command == .every { allowsOthers = true }
                 denied.removeAll { command.covers($0) }
@@ -99,7 +103,7 @@ public struct CommandAccess: Sendable, Equatable {
 
     /// Returns whether a rule that applies to the client allows the command `name` by its name, and not only through `*`.
     public func allowsByName(_ name: Span<UInt8>, to address: SourceAddress, login: Span<UInt8>) -> Bool {
-        for rule in rules where rule.holds(for: address, login) {
+        for rule in holding(for: address, login) {
             for case .named(let own, nil) in rule.allowed where ASCII.equalsIgnoringCase(own.span, name) { return true }
         }
         return false
@@ -107,17 +111,38 @@ public struct CommandAccess: Sendable, Equatable {
 
     /// Returns whether any rule distinguishes subcommands of `name`.
     public func namesSubcommands(of name: Span<UInt8>) -> Bool {
-        for rule in rules {
-            for case .named(let own, _?) in rule.allowed + rule.denied where ASCII.equalsIgnoringCase(own.span, name) { return true }
-        }
+        for own in containers where ASCII.equalsIgnoringCase(own.span, name) { return true }
         return false
+    }
+
+    public static func == (left: CommandAccess, right: CommandAccess) -> Bool {
+        left.rules == right.rules && left.allowsByDefault == right.allowsByDefault
+    }
+
+    private func holding(for address: SourceAddress, _ login: Span<UInt8>) -> HoldingRules {
+        HoldingRules(rules: rules, address: address, general: general[...], own: byLogin.places(of: login)[...])
+    }
+}
+
+/// The rules that hold for one client, in their order.
+private struct HoldingRules: Sequence, IteratorProtocol {
+    let rules: [CommandRule]
+    let address: SourceAddress
+    /// The places of the rules for every login, and of those for the client's.
+    var general: ArraySlice<Int>
+    var own: ArraySlice<Int>
+
+    mutating func next() -> CommandRule? {
+        while let place = general.first ?? .max < own.first ?? .max ? general.popFirst() : own.popFirst() {
+            if rules[place].covers(address) { return rules[place] }
+        }
+        return nil
     }
 }
 
 extension CommandRule {
-    fileprivate func holds(for address: SourceAddress, _ login: Span<UInt8>) -> Bool {
-        if let range { guard let ip = address.ip, range.contains(ip), !isDirect || !address.isForwarded else { return false } }
-        guard let secret = self.login else { return true }
-        return secret.matches(login)
+    fileprivate func covers(_ address: SourceAddress) -> Bool {
+        guard let range else { return true }
+        return address.ip.map(range.contains) == true && (!isDirect || !address.isForwarded)
     }
 }

@@ -19,4 +19,15 @@ enum ConstantTimeComparison {
         }
         return difference == 0
     }
+
+    /// Does the same, many bytes at a time, where the length of `expected` is no secret from the candidate's sender.
+    @inline(never)
+    static func isEqual(_ candidate: Span<UInt8>, toKnownLength expected: [UInt8]) -> Bool {
+        guard candidate.count == expected.count else { return false }
+        var difference: UInt8 = 0
+        for index in 0..<candidate.count {
+            difference |= candidate[index] ^ expected[index]
+        }
+        return difference == 0
+    }
 }

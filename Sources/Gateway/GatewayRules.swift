@@ -26,6 +26,7 @@ public final class GatewayRules: Sendable {
     let readOnlyToken: Secret?
     /// Further tokens, each of which is a login of ``access``.
     let tokens: [AccessToken]
+    let tokenPlaces: SecretTable
     /// Whether tokens give access to the gateway.
     let asksForToken: Bool
     /// Whether every request needs a token or the credentials.
@@ -140,6 +141,7 @@ public final class GatewayRules: Sendable {
         self.token = token
         self.readOnlyToken = readOnlyToken
         self.tokens = tokens
+        tokenPlaces = SecretTable(tokens.map(\.secret))
         asksForToken = token != nil || readOnlyToken != nil || !tokens.isEmpty
         asksForLogin = asksForToken || credentials != nil
         self.database = database

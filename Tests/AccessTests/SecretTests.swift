@@ -56,4 +56,13 @@ import Testing
         #expect(Secret(utf8: "a") != Secret(utf8: "b"))
         #expect(Secret(utf8: "a").revealedBytes == [0x61])
     }
+
+    @Test("a table finds the places of exactly one secret, in their order") func table() {
+        let table = SecretTable((0..<3000).map { Secret(utf8: "token\($0 % 1000)") })
+        func values(_ text: String) -> [Int] {
+            let bytes = Array(text.utf8)
+            return table.places(of: bytes.span)
+        }
+        #expect(["token17", "token1000", "token", ""].map(values) == [[17, 1017, 2017], [], [], []])
+    }
 }

@@ -52,7 +52,7 @@ enum BearerToken {
     /// The rights of a token.
     enum Rights { case all, readOnly, none }
 
-    /// Returns the rights of `token`. Every secret is compared, so the time taken does not reveal which one was close.
+    /// Returns the rights of `token`. The time taken does not reveal which one was close.
     static func rights(of token: Span<UInt8>, _ rules: GatewayRules) -> Rights {
         if let credentials = rules.credentials, let shown = BasicCredentials(encoded: token),
             credentials.verify(user: shown.user.span, password: shown.password.span)
@@ -67,10 +67,8 @@ enum BearerToken {
         return isReadOnly || named?.isReadOnly == true ? .readOnly : named != nil ? .all : .none
     }
 
-    /// Returns the matching token of `http.tokens`. All of them are compared.
+    /// Returns the matching token of `http.tokens`.
     static func named(_ token: Span<UInt8>, _ rules: GatewayRules) -> AccessToken? {
-        var found: AccessToken?
-        for named in rules.tokens where named.secret.matches(token) { found = named }
-        return found
+        rules.tokenPlaces.places(of: token).last.map { rules.tokens[$0] }
     }
 }
