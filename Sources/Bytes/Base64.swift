@@ -2,12 +2,8 @@
 public enum Base64 {
     /// Appends the encoding of `bytes`: four characters for every three bytes or part thereof.
     public static func append(_ bytes: Span<UInt8>, to output: inout [UInt8]) {
-        var index = 0
-        while bytes.count - index >= 3 {
-            let group = UInt32(bytes[index]) << 16 | UInt32(bytes[index + 1]) << 8 | UInt32(bytes[index + 2])
-            for shift: UInt32 in [18, 12, 6, 0] { output.append(character(of: group >> shift)) }
-            index &+= 3
-        }
+        let index: Int = bytes.count / 3 * 3
+        appendGroups(bytes.extracting(first: index), to: &output)
         let rest = bytes.count - index
         guard rest > 0 else { return }
         let group = UInt32(bytes[index]) << 16 | (rest == 2 ? UInt32(bytes[index + 1]) << 8 : 0)
@@ -45,6 +41,34 @@ public enum Base64 {
     }
 
     private static let padding = UInt8(ascii: "=")
+    /// The two characters for each twelve bits, in memory order.
+    private static let pairs: [UInt16] = (0..<4096).map { (UInt16(character(of: $0 >> 6)) | UInt16(character(of: $0)) << 8).littleEndian }
+
+    /// - Parameter bytes: whole groups of three.
+    private static func appendGroups(_ bytes: Span<UInt8>, to output: inout [UInt8]) {
+        // An empty array's storage is shared by all threads and must not be written to.
+        guard bytes.count > 0 else { return }
+        let characterCount: Int = bytes.count / 3 * 4
+        bytes.withUnsafeBufferPointer { source in
+            pairs.withUnsafeBufferPointer { pairs in
+                output.append(addingCapacity: characterCount) { target in
+                    target.withUnsafeMutableBufferPointer { buffer, count in
+                        guard let base = buffer.baseAddress else { return }
+                        var next: UnsafeMutableRawPointer = UnsafeMutableRawPointer(base + count)
+                        var index: Int = 0
+                        while index < source.count {
+                            let group: Int = Int(source[index]) &<< 16 | Int(source[index &+ 1]) &<< 8 | Int(source[index &+ 2])
+                            next.storeBytes(of: pairs[group &>> 12], as: UInt16.self)
+                            next.storeBytes(of: pairs[group & 0xFFF], toByteOffset: 2, as: UInt16.self)
+                            next += 4
+                            index &+= 3
+                        }
+                        count &+= characterCount
+                    }
+                }
+            }
+        }
+    }
 
     private static func character(of group: UInt32) -> UInt8 {
         let value = UInt8(truncatingIfNeeded: group & 0x3F)

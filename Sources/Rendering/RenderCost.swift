@@ -4,13 +4,13 @@ import Bytes
 public enum RenderCost {
     /// Returns the maximum size in bytes of `reply`, a complete reply, with this renderer. The response head is not included.
     public static func bytesMax(_ reply: Span<UInt8>, _ renderer: RenderFormat.Renderer) -> Int {
-        let costs =
-            switch renderer {
-            case .json: UTF8Scan.isValid(reply) ? json : binaryJSON
-            case .xml: xml
-            case .raw, .text: once
-            case .messagePack: twice
-            }
+        let costs: [UInt8]
+        switch renderer {
+        case .json: costs = UTF8Scan.isValid(reply) ? json : binaryJSON
+        case .xml: costs = xml
+        case .raw, .text: return 256 + reply.count
+        case .messagePack: return 256 + 2 * reply.count
+        }
         var total = 0
         for index in 0..<reply.count { total &+= Int(costs[Int(reply[index])]) }
         // Strings may be in base64 in JSON.
@@ -40,9 +40,6 @@ public enum RenderCost {
         default: 2
         }
     }
-
-    private static let once = table { _ in 1 }
-    private static let twice = table { _ in 2 }
 
     private static func table(_ cost: (UInt8) -> UInt8) -> [UInt8] { (0...255).map { cost(UInt8($0)) } }
 }

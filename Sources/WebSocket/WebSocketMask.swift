@@ -12,7 +12,6 @@ enum WebSocketMask {
         let shift = UInt32(place & 3) * 8
         let turned = shift == 0 ? mask : mask >> shift | mask << (32 - shift)
         let wide = UInt64(turned) << 32 | UInt64(turned)
-        output.reserveCapacity(output.count + bytes.count)
         bytes.withUnsafeBytes { source in
             output.append(addingCapacity: source.count) { target in
                 target.withUnsafeMutableBufferPointer { buffer, count in

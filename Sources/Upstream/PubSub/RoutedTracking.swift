@@ -60,7 +60,8 @@ final class RoutedTracking {
         links.useOwn(leavingTraces: true)
         guard !masters.isEmpty, masters.allSatisfy({ links.canSend(to: $0) }), otherRelay?.isReady(at: masters) != false else { return false }
         swap(&relay, &otherRelay)
-        session.submit(masters.map { ($0, CommandWriter.encode(request(arguments, for: $0) ?? arguments)) }, now: router.context.loop.nowMilliseconds)
+        session.submit(
+            masters.map { ($0, CommandWriter.encode(request(arguments, for: $0, names) ?? arguments)) }, now: router.context.loop.nowMilliseconds)
         former = (accepted, masters)
         accepted = turnsOn ? accepted.filter { $0 != arguments } + [arguments] : []
         noteTracking(at: masters)
@@ -84,7 +85,7 @@ final class RoutedTracking {
         router.links.optionsChanged()
     }
 
-    private func request(_ arguments: [[UInt8]], for node: ClusterMap.Node) -> [[UInt8]]? {
+    private func request(_ arguments: [[UInt8]], for node: ClusterMap.Node, _ names: TrackedNames?) -> [[UInt8]]? {
         let arguments = names?.sent(arguments) ?? arguments
         guard let relay else { return TrackingRequest.withoutRedirection(arguments) }
         return relay.redirected(arguments, at: node)
@@ -92,10 +93,13 @@ final class RoutedTracking {
 
     /// Returns what makes `node` track for the client; nil while it cannot be told where to send the messages.
     func requests(for node: ClusterMap.Node) -> [[[UInt8]]]? {
+        let names: TrackedNames? = names
+        guard relay != nil || names != nil || has("REDIRECT") else { return accepted }
         var requests: [[[UInt8]]] = []
+        var seen: Set<[[UInt8]]> = []
         for arguments in accepted {
-            guard let request = request(arguments, for: node) else { return nil }
-            if !requests.contains(request) { requests.append(request) }
+            guard let request = request(arguments, for: node, names) else { return nil }
+            if seen.insert(request).inserted { requests.append(request) }
         }
         return requests
     }
