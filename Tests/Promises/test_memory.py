@@ -30,6 +30,26 @@ def test_large_request_needs_little_memory(cell):
     expect(growth < SIZE / 2, f"memory has grown by {growth // MEGABYTE} MB for a value of {SIZE // MEGABYTE} MB")
 
 
+@promise(CALM, [RESP2], where=lambda layout: layout.has_shards)
+def test_long_pipelines_that_wait_for_their_links_need_little_memory(cell):
+    gate, count = cell.own_gate({"memory.max": "64mb", "redis.warm_links": 0}), 10_000
+    clients = [cell.connect(gate) for _ in range(10)]
+    for client in clients:
+        client.pipeline(*[["GET", cell.key()]] * 100)
+    before = gate.peak_memory()
+    cell.home.master.process.freeze()
+    try:
+        for client in clients:
+            client.send_all([["INCR", cell.key()]] * count)
+        gate.catch_up()
+    finally:
+        cell.home.master.process.thaw()
+    last = max(client.receive() for client in clients for _ in range(count))
+    growth = (gate.peak_memory() - before) // MEGABYTE
+    expect_equal(last, count * len(clients), "the last count")
+    expect(growth < 32, f"memory has grown by {growth} MB")
+
+
 @promise(CALM, [RESP2], command=["EVAL", "EVALSHA", "keyless", "MSET", "PUBLISH"])
 def test_any_large_request_needs_little_memory(cell, command):
     gate, keys, value = cell.own_gate(), [cell.key("one"), cell.key("two")], b"x" * SIZE

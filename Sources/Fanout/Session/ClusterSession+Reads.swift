@@ -116,7 +116,8 @@ extension ClusterSession {
     func awaitsReplicaRead(of slot: Int) -> Bool {
         map.hasReplicas
             && lanes.contains { lane in
-                !lane.awaited.isEmpty && !map.masters.contains(lane.node) && lane.awaited.all.contains { $0.isRead && (slot < 0 || $0.slot == slot) }
+                !lane.awaited.isEmpty && !map.masters.contains(lane.node)
+                    && (slot < 0 ? lane.awaited.all.contains(where: \.isRead) : lane.awaitsRead(of: slot))
             }
     }
 
@@ -134,7 +135,7 @@ extension ClusterSession {
         again.since = record.refusedSince
         again.isRerun = next.isRerun
         insert(again)
-        pump(now: now)
+        pumpAfterRefusal(by: lane)
     }
 
     /// Notes that a replica has lost the link.

@@ -5,6 +5,8 @@ import Routing
 
 /// Replies: each is passed on in its turn.
 extension ClusterSession {
+    private static let shortQueueMax: Int = 32
+
     private var head: Int { pending.head }
 
     /// Handles the next replies of `node`.
@@ -257,7 +259,14 @@ extension ClusterSession {
         } else {
             transactions.refused(record, error, by: node)
         }
-        pump(now: now)
+        pumpAfterRefusal(by: lane)
+    }
+
+    /// A node can refuse a whole pipeline. A long queue is then looked at once, behind the last refusal.
+    func pumpAfterRefusal(by lane: ReplyLane) {
+        if waiting.count <= Self.shortQueueMax || lane.awaited.isEmpty {
+            pump(now: now)
+        }
     }
 
     private func redirect(_ refused: WaitingRequest, by error: Span<UInt8>, _ awaited: ReplyLane.Awaited, _ lane: ReplyLane) {
@@ -284,7 +293,7 @@ extension ClusterSession {
         // However often it is repeated, it is given up in time.
         again.since = record.refusedSince
         record.watch?.refused()
-        again.redirect(Redirection(error), map, by: lane.node, now: now)
+        again.redirect(Redirection(error), map, by: lane.node, now: now, queueLength: waiting.count)
         if case .ask = again.target, map.isMoving(again.slot) {} else { links.mapIsDoubted(by: lane.node) }
         record.refusedScript?.target = again.target
         insert(again)

@@ -9,7 +9,7 @@ extension ClusterSession {
     func wait(_ request: WaitingRequest) {
         var request = request
         request.followsReads = request.slot < 0 && awaitsReplicaRead(of: -1)
-        let isFree = waiting.isEmpty || (!request.isForAll && !waiting.contains { $0.slot == request.slot || $0.isForAll })
+        let isFree = waiting.isEmpty || (!request.isForAll && !waitingSlots.contains(request.slot))
         if !isFree || !start(request) { insert(request) }
     }
 
@@ -20,6 +20,7 @@ extension ClusterSession {
         waitingBytes += request.request.count
         let index = waiting.lastIndex { ($0.place, $0.part) <= (request.place, request.part) }
         waiting.insert(request, at: index.map { $0 + 1 } ?? 0)
+        waitingSlots.add(request)
         countWaiting()
     }
 
@@ -66,25 +67,36 @@ extension ClusterSession {
         if pending.timedCount > 0 { checkTimes() }
         guard !waiting.isEmpty else { return flush() }
         let awaitsOthers = links.awaitsSlowReader || links.awaitsCopies
-        let (all, bytes) = (waiting, waitingBytes)
-        waiting = []
+        let bytes: Int = waitingBytes
+        var all: [WaitingRequest] = exchange(&waiting, with: [])
         waitingBytes = bytes
-        var blocked: Set<Int> = []
+        var blocked: WaitingSlots = WaitingSlots()
         // The time for finding a master does not run for a request that waits for replies, nor for those behind a part of a transaction.
         var excused: Set<Int> = []
         var refused: Set<Int> = []
-        for var request in all {
+        for index in all.indices {
+            var request: WaitingRequest = all[index]
+            if request.place > lonePlace, isAloneInFlight, refused.isEmpty, waiting.last?.place ?? -1 <= request.place {
+                // None of the rest can go, and a pipeline of such commands would look at all of it for each reply.
+                lastExcuse = (request.place..<pending.nextPlace, now)
+                all.replaceSubrange(..<index, with: waiting)
+                waiting = exchange(&all, with: [])
+                waitingSlots.addAll()
+                break
+            }
+            if lastExcuse.places.contains(request.place) { request.since = max(request.since, lastExcuse.at) }
             if refused.contains(request.slot) { request.record.waitsBehindRefusal(now: now) }
             if awaitsOthers || awaitsReplies(request) || excused.contains(request.slot) { request.since = now }
-            let isBlocked = request.isForAll ? !waiting.isEmpty : blocked.contains(request.slot) || blocked.contains(Int.max)
+            let isBlocked = request.isForAll ? !waiting.isEmpty : blocked.contains(request.slot)
             guard isBlocked || !start(request) else {
                 waitingBytes -= request.request.count
                 continue
             }
-            blocked.insert(request.isForAll ? .max : request.slot)
+            blocked.add(request)
             if request.precondition?.state == .open { excused.insert(request.slot) }
             if request.record.refusedSince > 0 { refused.insert(request.slot) }
             waiting.append(request)
+            waitingSlots.add(request)
         }
         countWaiting()
         flush()
@@ -308,7 +320,7 @@ extension ClusterSession {
         request.record.answer = GatheredAnswer(place: request.place, partCount: targets.count, .by(.least), changesData: false)
         lonePlace = request.place
         for (index, node) in targets.enumerated() {
-            lane(of: node).awaited.append(ReplyLane.Awaited(place: request.place, part: Int32(index), slot: -1))
+            lane(of: node).add(ReplyLane.Awaited(place: request.place, part: Int32(index), slot: -1))
             links.sendWait(request.request, to: node)
         }
         return true

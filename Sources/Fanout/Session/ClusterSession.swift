@@ -35,8 +35,16 @@ public final class ClusterSession {
     var plainCopies = PlainCopies()
     /// Requests that cannot be sent now, in the order of their places.
     var waiting: [WaitingRequest] = [] {
-        didSet { if waiting.isEmpty { waitingBytes = 0 } }
+        didSet {
+            guard waiting.isEmpty else { return }
+            waitingBytes = 0
+            waitingSlots = WaitingSlots()
+        }
     }
+    /// It can name too many, until the next ``pump(now:)``.
+    var waitingSlots: WaitingSlots = WaitingSlots()
+    /// The requests that have last waited behind one about all keys, and when. That is no wait for a master.
+    var lastExcuse: (places: Range<Int>, at: Int) = (0..<0, 0)
     private var heldWaiting: HeldBytes = HeldBytes()
     /// Whether a part of the oldest request's reply was passed on.
     var isReplyBegun = false
@@ -133,6 +141,7 @@ public final class ClusterSession {
         assert(zip(waiting, waiting.dropFirst()).allSatisfy { $0.place <= $1.place }, "A waiting request could overtake an earlier one")
         assert(waiting.last?.place ?? -1 < pending.nextPlace, "A request waits without a place")
         assert(waitingBytes == waiting.reduce(0) { $0 + $1.request.count }, "The counted bytes are not those of the waiting requests")
+        assert(waiting.allSatisfy { waitingSlots.contains($0.slot) }, "A new request could overtake a waiting one of its slot")
         assert(lanes.map(\.node) == nodes, "A request could go into the lane of another node")
         assert(lanes.allSatisfy { $0.arrived.first?.place ?? .max >= pending.head }, "A reply is held although its turn has passed")
         assert(!isReplyBegun || !pending.isEmpty, "A reply has begun that nobody awaits")
@@ -429,7 +438,7 @@ public final class ClusterSession {
 
     /// Returns whether an earlier request of `slot` could be overtaken at `node`.
     func mustWait(_ slot: Int, for node: ClusterMap.Node, isRead: Bool) -> Bool {
-        if !waiting.isEmpty, waiting.contains(where: { $0.slot == slot || $0.isForAll }) { return true }
+        if !waiting.isEmpty, waitingSlots.contains(slot) { return true }
         if hasFormerPlans || isAloneInFlight || isProbed(slot) || isGuarded(slot) || !isRead && awaitsReplicaRead(of: slot) { return true }
         return unsettledUntil > pending.head && isInFlight(slot, elsewhereThan: node)
     }

@@ -32,6 +32,8 @@ final class ReplyLane {
     let node: Int
     /// Requests whose replies are not complete.
     var awaited = FirstInFirstOut<Awaited>()
+    private var sentCount: Int = 0
+    private var slots: SlotsInFlight = SlotsInFlight()
     /// Requests whose replies are complete, but wait for earlier ones.
     var arrived = FirstInFirstOut<Awaited>()
     var held = ByteBuffer()
@@ -90,7 +92,7 @@ final class ReplyLane {
         for index in parts {
             let part = groups.part(index)
             outgoingCount &+= 1
-            awaited.append(Awaited(place: place, part: Int32(index), slot: Int32(part.slot), isRead: isRead))
+            add(Awaited(place: place, part: Int32(index), slot: Int32(part.slot), isRead: isRead))
             // The head of a part is no longer than that of the whole.
             bytesMax += name.upperBound
             for key in part.keys { bytesMax += groups.bytes(ofKey: key).count }
@@ -111,13 +113,19 @@ final class ReplyLane {
     @inline(always) private func expect(_ awaited: Awaited) {
         outgoingCount += 1
         if !awaited.isRead, awaited.place >= 0 { noteWrite(awaited.place) }
-        self.awaited.append(awaited)
+        add(awaited)
+    }
+
+    /// Awaits the reply to a request that the caller sends.
+    @inline(always) func add(_ request: Awaited) {
+        sentCount &+= 1
+        awaited.append(request)
     }
 
     /// Returns whether a request of `slot` is in flight that must not be overtaken.
-    func awaits(slot: Int) -> Bool { awaited.all.contains { $0.slot == slot && !$0.isRead } }
-    func awaitsRead(of slot: Int) -> Bool { awaited.all.contains { $0.slot == slot && $0.isRead } }
-    func awaitsAnything(of slot: Int) -> Bool { awaited.all.contains { $0.slot == slot } }
+    func awaits(slot: Int) -> Bool { slots.has(slot, isRead: false, in: awaited.all, sentCount: sentCount) }
+    func awaitsRead(of slot: Int) -> Bool { slots.has(slot, isRead: true, in: awaited.all, sentCount: sentCount) }
+    func awaitsAnything(of slot: Int) -> Bool { awaits(slot: slot) || awaitsRead(of: slot) }
 
     /// Drops the received part of the next reply.
     func dropPartialReply() {

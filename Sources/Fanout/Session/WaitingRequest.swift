@@ -79,11 +79,15 @@ struct WaitingRequest {
     /// How long to wait where nothing tells when the slot is ready, in milliseconds.
     static let pauseMilliseconds = 10
 
+    /// A long pipeline pauses for longer while its cluster is down, or its retries would keep a core busy.
+    private static let retriesPerMillisecond: Int = 10
+    private static let longPauseMillisecondsMax: Int = 200
+
     /// How many redirections are followed without a pause. Two nodes can name each other.
     private static let quickRedirectionsMax = 5
 
     /// Decides where to try next.
-    mutating func redirect(_ redirection: Redirection?, _ map: ShardMap, by node: ClusterMap.Node, now: Int) {
+    mutating func redirect(_ redirection: Redirection?, _ map: ShardMap, by node: ClusterMap.Node, now: Int, queueLength: Int) {
         record.refusalCounts[part, default: 0] += 1
         foundClusterDown = redirection == .unavailable
         if record.refusalCounts[part, default: 0] > Self.quickRedirectionsMax { notBefore = now + Self.pauseMilliseconds }
@@ -93,6 +97,9 @@ struct WaitingRequest {
             target = isAsking ? .ask(other) : .node(other)
         } else {
             notBefore = now + Self.pauseMilliseconds
+        }
+        if foundClusterDown {
+            notBefore += min(queueLength / Self.retriesPerMillisecond, Self.longPauseMillisecondsMax)
         }
         if slot < 0 { target = .oneMaster }
     }

@@ -214,7 +214,7 @@ final class TransactionRunner {
         var again = WaitingRequest(record, [], slot: transaction.slot)
         again.since = record.refusedSince
         if error.count > 0 {
-            again.redirect(Redirection(error), session.map, by: node, now: session.now)
+            again.redirect(Redirection(error), session.map, by: node, now: session.now, queueLength: session.waitingCount)
             session.links.mapIsDoubted(by: node)
         }
         session.insert(again)

@@ -44,7 +44,7 @@ public struct ClientSession: ~Copyable {
         }
         guard isAuthenticated, !window.expectsLargeReplies || binding.isPlanned else { return nextSingle(bytes, from: start, binding) }
         let room = window.sharedMax(rules, binding) &- inFlight
-        let allowed = min(room, rules.allowance)
+        let allowed = min(room, rules.allowance, binding.isPlanned ? PipelineWindow.plannedRunMax : .max)
         let run = SharedRun(bytes, from: start, countMax: allowed, isPlanned: binding.isPlanned, writesWait: writesWait, rules)
         if let request = run.unshareableFirst {
             let step = SharedRequests(rules: rules, binding: binding).quickStep(for: request, bytes, from: start, countMax: allowed, &self)

@@ -2,6 +2,8 @@
 public struct PipelineWindow {
     /// How many times as many commands may be in flight on own links as on a shared one.
     private static let ownFactor: Int = 16
+    /// A router takes a run whole, even if all of it must wait. So it is asked for room again after this many requests.
+    static var plannedRunMax: Int { 256 }
     private static let smallRepliesUntilShared: Int8 = 32
     private static let liftedMark: Int8 = -1
     /// More requests than the buffers of a connection hold.

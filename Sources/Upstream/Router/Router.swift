@@ -34,8 +34,10 @@ public final class Router: MasterWaiter {
     private static let retryMilliseconds = 10
     /// The same while own links are being opened, each of which reports when it is ready.
     private static let openingRetryMilliseconds = 100
-    /// The number of waiting requests from which on no more are taken: each new one is compared with all of them.
+    /// The number of waiting requests from which on no more are taken: each has a record, and each retry looks at all of them.
     private static let waitingMax = 1024
+    /// The same while memory is short.
+    private static let sparingWaitingMax: Int = 32
     /// How long a router without state is kept for the next request of a frontend.
     private static let idleMilliseconds = 2000
 
@@ -104,7 +106,10 @@ public final class Router: MasterWaiter {
     public var isSubscribed: Bool { connection?.isSubscribed ?? false }
     /// Whether it takes more requests. If not, some are unanswered.
     public var hasRoom: Bool {
-        postponed.isEmpty && !isHeldUp && session.waitingBytes <= pool.settings.redis.linkBufferBytes && session.waitingCount < Self.waitingMax
+        postponed.isEmpty && !isHeldUp && session.waitingBytes <= pool.settings.redis.linkBufferBytes && !isQueueFull
+    }
+    private var isQueueFull: Bool {
+        session.waitingCount >= Self.sparingWaitingMax && (session.waitingCount >= Self.waitingMax || context.memory.isShort)
     }
     /// Whether a command is in flight that may block.
     public var isBlocking: Bool { output.awaitsBlockingCommand }
@@ -459,7 +464,7 @@ public final class Router: MasterWaiter {
             if streamed.takesInput { output.reportRoom() }
             finishStreamed()
         }
-        while !isHeldUp, let next = postponed.first, run(next.bytes.span, next.request, next.manner, pool.tally) {
+        while !isHeldUp, !isQueueFull, let next = postponed.first, run(next.bytes.span, next.request, next.manner, pool.tally) {
             postponedBytes -= next.bytes.count
             postponed.dropFirst()
         }
