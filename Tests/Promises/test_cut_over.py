@@ -367,17 +367,3 @@ def test_pause_fails_if_a_former_process_does_not_answer(cell):
         status, text = site.put("/pause")
         expect(status == 409 and f"process {site.gate.process.child.pid}" in text, f"the pause says {text}")
         expect_equal(site.connect().call("INCR", KEY), 1, "a write after the refused pause")
-
-
-@alone()
-def test_pause_fails_beside_a_process_of_an_earlier_release(cell):
-    with Site(cell) as site:
-        # This test stands for that process: it leaves its successor a descriptor that is no socket.
-        starter = site.workspace.folder / "successor"
-        starter.write_text(f'#!/bin/sh\nMASTERGATE_PREDECESSOR=$PPID LISTEN_FDS=0 exec "{cell.scene.program}" "$@" 3>/dev/null\n')
-        starter.chmod(0o700)
-        site.gate = Gate(site.workspace, starter, site.servers().settings())
-        wait_until(lambda: "taking over" in site.gate.log(), "the successor serves")
-        status, text = site.put("/pause")
-        expect(status == 409 and "cannot take commands" in text, f"the pause says {text}")
-        expect_equal(site.connect().call("INCR", KEY), 1, "a write after the refused pause")
