@@ -20,6 +20,7 @@ import Testing
         Row(watched: nil, hasGap: true),
         Row(watched: nil, linkID: 3, hasGap: false),
         Row(linkID: 3, openedAt: 50, told: "old", hasGap: true),
+        Row(linkID: 3, openedAt: 100, told: "old", hasGap: true),
         Row(address: "b:1", watched: nil, hasGap: false),
         Row(address: "b:1", told: "old", hasGap: true),
     ]

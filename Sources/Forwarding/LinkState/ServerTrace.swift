@@ -17,8 +17,8 @@ public struct ServerTrace: Sendable {
 
     /// Returns whether something shows that the lost link of `former` has led to another process.
     public func isOtherProcess(than former: ServerTrace) -> Bool {
-        // A process numbers its connections upwards, but a spare link can be older than the lost one.
-        let isYounger: Bool = lifetime.lowerBound >= former.lifetime.upperBound
+        // A process numbers its connections upwards, but a spare link can be older than the lost one, also within one tick of the clock.
+        let isYounger: Bool = lifetime.lowerBound > former.lifetime.upperBound
         if isYounger, let linkID, let formerID = former.linkID, linkID <= formerID { return true }
         guard let process, let formerProcess = former.process else { return address != former.address }
         return process != formerProcess
