@@ -6,8 +6,14 @@ package enum Gzip {
     /// Favours speed over size, because a body is sent only once.
     private static let level: Int32 = 1
 
-    /// Returns the compressed `bytes`; nil if they would not be shorter or there is not enough memory.
+    /// A longer body is first tried by samples from all over it, because it may be compressed or encrypted already.
+    private static let sampledBytesMin: Int = 16 << 10
+    private static let sampleCount: Int = 8
+    private static let sampleBytes: Int = 256
+
+    /// Returns the compressed `bytes`; nil if they or their samples would not be shorter, or there is not enough memory.
     package static func compress(_ bytes: UnsafeRawBufferPointer) -> [UInt8]? {
+        guard bytes.count < sampledBytesMin || deflated(samples(of: bytes)) != nil else { return nil }
         // zlib counts its input in 32 bits.
         guard let start = bytes.baseAddress, bytes.count > 0, bytes.count <= Int(Int32.max) else { return nil }
         var stream = z_stream()
@@ -25,6 +31,15 @@ package enum Gzip {
             count = capacity - Int(stream.avail_out)
         }
         return isWhole ? compressed : nil
+    }
+
+    private static func samples(of bytes: UnsafeRawBufferPointer) -> [UInt8] {
+        var samples: [UInt8] = []
+        for number in 0..<sampleCount {
+            let middle: Int = bytes.count / (2 * sampleCount) * (2 * number + 1)
+            samples.append(contentsOf: UnsafeRawBufferPointer(rebasing: bytes[middle..<(middle + sampleBytes)]))
+        }
+        return samples
     }
 
     /// The head of a gzip member without a name or a time (RFC 1952, section 2.3).

@@ -2,6 +2,7 @@
 
 import base64
 import contextlib
+import gzip
 import http.client
 import io
 import json
@@ -170,6 +171,16 @@ def test_element_of_a_listed_page_may_only_read(cell):
     expect_equal([read.body, read.getheader("Cross-Origin-Resource-Policy")], [b"old", "cross-origin"], "the image")
     refused = [ask(gate, f"/SET/{key}/new", image), ask(gate, f"/GET/{key}.png", image | {"Referer": f"{PAGE}.org/"})]
     expect_equal([[response.status for response in refused], cell.stored(key)], [[405, 403], "old"], "the statuses and the value")
+
+
+@alone()
+def test_only_a_value_that_shrinks_is_compressed(cell):
+    key, noise, accept = cell.key(), random.Random(5).randbytes(60_000), {"Accept-Encoding": "gzip"}
+    cell.home.master.direct.must("SET", key, noise)
+    expect(ask(cell.gate(), f"/GET/{key}.bin", accept).body == noise, "the noise is changed")
+    text = b"A line of text.\n" * 2000
+    cell.home.master.direct.must("APPEND", key, text)
+    expect(gzip.decompress(ask(cell.gate(), f"/GET/{key}.bin", accept).body) == noise + text, "the text behind the noise is changed")
 
 
 @alone()
