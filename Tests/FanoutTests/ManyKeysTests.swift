@@ -4,11 +4,13 @@ import Routing
 import Testing
 
 @Suite("Commands with many keys") struct ManyKeysTests {
-    @Test("each slot gets one command at its owner, and the values return in the order of the keys", arguments: [2, 20, 64, 65], [3, 100])
+    @Test(
+        "each slot gets one command at its owner, and the values return in the order of the keys", arguments: [2, 20, 64, 65, 1000, 4097],
+        [3, 100, 5000])
     func values(keyCount: Int, tagCount: Int) throws {
         // The nodes' numbers differ only above their sixth bit, and the values are of all sizes.
         let owner = { (slot: Int) in slot % 200 * 64 }
-        let keys = (0..<keyCount).map { Array("{\($0 % tagCount)}".utf8) + Array(repeating: UInt8(ascii: "k"), count: $0 * 20) }
+        let keys = (0..<keyCount).map { Array("{\($0 % tagCount)}".utf8) + Array(repeating: UInt8(ascii: "k"), count: $0 % 70 * 20) }
         let links = RecordedLinks()
         let session = ClusterSession(links, links, ClusterMap(owners: (0..<HashSlot.count).map(owner)))
         let request = encoded([Array("MGET".utf8)] + keys)

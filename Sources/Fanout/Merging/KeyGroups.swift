@@ -1,48 +1,56 @@
 import Routing
 
-/// The keys of one command, grouped into one part for each slot, and the parts grouped by server. It takes no memory but the stack's.
+/// The keys of one command, grouped into one part for each slot, and the parts grouped by server. Up to 64 keys, it takes no memory but the stack's.
 struct KeyGroups: ~Copyable {
-    /// A set of positions below 64, in rising order.
+    /// A list of keys or of parts, each of which names the next.
     struct Positions: Sequence, IteratorProtocol {
-        var bits: UInt64 = 0
-
-        func contains(_ position: Int) -> Bool { bits &>> UInt64(truncatingIfNeeded: position) & 1 != 0 }
-        func adding(_ position: Int) -> Positions { Positions(bits: bits | 1 &<< UInt64(truncatingIfNeeded: position)) }
-        mutating func insert(_ position: Int) { self = adding(position) }
+        fileprivate var first: Int32
+        fileprivate let successors: UnsafeMutableBufferPointer<Int32>
 
         mutating func next() -> Int? {
-            guard bits != 0 else { return nil }
-            defer { bits &= bits &- 1 }
-            return bits.trailingZeroBitCount
+            guard first != KeyGroups.none else { return nil }
+            defer { first = successors[Int(first)] }
+            return Int(first)
         }
     }
 
-    typealias Part = (slot: Int, keys: Positions)
-    typealias Server = (node: ClusterMap.Node, parts: Positions)
+    /// A slot with its keys, or a node with its parts.
+    private struct Group {
+        let name: Int32
+        let first: Int32
+        let last: Int32
+    }
 
-    static let keysMax = 64
+    /// A longer command is sent as its links have room.
+    static let keysMax: Int = 4096
+    private static let none: Int32 = -1
 
-    private(set) var keyCount = 0
-    private(set) var partCount = 0
-    /// The places in ``servers`` that are in use.
-    private(set) var serverPlaces = Positions()
+    private(set) var keyCount: Int = 0
+    private(set) var partCount: Int = 0
+    private(set) var serverCount: Int = 0
     // Bare memory: the compiler copies a whole inline array to read one of its elements.
     /// Where each key begins in the request. It ends, with what belongs to it, where the next one begins.
     private let starts: UnsafeMutableBufferPointer<Int>
-    private let parts: UnsafeMutableBufferPointer<Part>
-    /// A hash table with open addressing.
-    private let servers: UnsafeMutableBufferPointer<Server>
-    /// The last twelve bits of the parts' slots. A slot whose bits are not among them needs no search.
-    private let seenSlots: UnsafeMutableBufferPointer<Positions>
+    private let parts: UnsafeMutableBufferPointer<Group>
+    private let servers: UnsafeMutableBufferPointer<Group>
+    private let nextKeys: UnsafeMutableBufferPointer<Int32>
+    private let nextParts: UnsafeMutableBufferPointer<Int32>
+    /// The parts by their slots: a hash table with open addressing, at most half full.
+    private let partsBySlot: UnsafeMutableBufferPointer<Int32>
 
-    /// Calls `body` with empty groups.
-    @inline(__always) static func withEmpty(_ body: (inout KeyGroups) -> Bool) -> Bool {
-        withUnsafeTemporaryAllocation(of: Int.self, capacity: keysMax + 1) { starts in
-            withUnsafeTemporaryAllocation(of: Part.self, capacity: keysMax) { parts in
-                withUnsafeTemporaryAllocation(of: Server.self, capacity: keysMax) { servers in
-                    withUnsafeTemporaryAllocation(of: Positions.self, capacity: 64) { seenSlots in
-                        seenSlots.initialize(repeating: Positions())
-                        var groups = KeyGroups(starts: starts, parts: parts, servers: servers, seenSlots: seenSlots)
+    /// Calls `body` with empty groups for up to `capacity` keys.
+    @inline(always) static func withEmpty(capacity: Int, _ body: (inout KeyGroups) -> Bool) -> Bool {
+        assert((1...keysMax).contains(capacity), "Cannot group that many keys")
+        let tableCount: Int = 1 << (Int.bitWidth - (2 * capacity - 1).leadingZeroBitCount)
+        return withUnsafeTemporaryAllocation(of: Int.self, capacity: capacity + 1) { starts in
+            withUnsafeTemporaryAllocation(of: Group.self, capacity: capacity) { parts in
+                withUnsafeTemporaryAllocation(of: Group.self, capacity: capacity) { servers in
+                    withUnsafeTemporaryAllocation(of: Int32.self, capacity: 2 * capacity + tableCount) { links in
+                        links.initialize(repeating: none)
+                        var groups: KeyGroups = KeyGroups(
+                            starts: starts, parts: parts, servers: servers, nextKeys: links.extracting(0..<capacity),
+                            nextParts: links.extracting(capacity..<2 * capacity),
+                            partsBySlot: links.extracting(2 * capacity..<2 * capacity + tableCount))
                         return body(&groups)
                     }
                 }
@@ -51,28 +59,48 @@ struct KeyGroups: ~Copyable {
     }
 
     func bytes(ofKey key: Int) -> Range<Int> { starts[key]..<starts[key &+ 1] }
-    func part(_ index: Int) -> Part { parts[index] }
-    func server(at place: Int) -> Server { servers[place] }
+    func part(_ index: Int) -> (slot: Int, keys: Positions) { (Int(parts[index].name), Positions(first: parts[index].first, successors: nextKeys)) }
 
-    /// Adds the next key, of at most ``keysMax``. The server of a slot's first key counts for all of its keys.
-    @inline(__always) mutating func add(_ bytes: Range<Int>, slot: Int, node: ClusterMap.Node) {
-        precondition(keyCount < Self.keysMax, "Cannot group that many keys")
-        (starts[keyCount], starts[keyCount &+ 1]) = (bytes.lowerBound, bytes.upperBound)
-        defer { keyCount &+= 1 }
-        // Elements are replaced whole: with the thread sanitizer, Swift 6.3 cannot compile a change in place.
-        if seenSlots[slot >> 6 & 63].contains(slot & 63) {
-            for index in 0..<partCount where parts[index].slot == slot {
-                parts[index] = (slot, parts[index].keys.adding(keyCount))
-                return
-            }
+    func server(at place: Int) -> (node: ClusterMap.Node, parts: Positions) {
+        (ClusterMap.Node(servers[place].name), Positions(first: servers[place].first, successors: nextParts))
+    }
+
+    /// The part of each key.
+    var keyParts: [Int] {
+        var keyParts: [Int] = Array(repeating: 0, count: keyCount)
+        for index in 0..<partCount {
+            for key in part(index).keys { keyParts[key] = index }
         }
-        seenSlots[slot >> 6 & 63] = seenSlots[slot >> 6 & 63].adding(slot & 63)
-        parts[partCount] = (slot, Positions().adding(keyCount))
-        var place = node & 63
-        while serverPlaces.contains(place), servers[place].node != node { place = (place &+ 1) & 63 }
-        if !serverPlaces.contains(place) { servers[place] = (node, Positions()) }
-        serverPlaces.insert(place)
-        servers[place] = (node, servers[place].parts.adding(partCount))
+        return keyParts
+    }
+
+    /// Adds the next key. The server of a slot's first key counts for all of its keys.
+    @inline(always) mutating func add(_ bytes: Range<Int>, slot: Int, node: ClusterMap.Node) {
+        precondition(keyCount < nextKeys.count, "Cannot group that many keys")
+        (starts[keyCount], starts[keyCount &+ 1]) = (bytes.lowerBound, bytes.upperBound)
+        let (key, part): (Int32, Int32) = (Int32(keyCount), Int32(partCount))
+        keyCount &+= 1
+        let mask: Int = partsBySlot.count &- 1
+        var place: Int = slot & mask
+        while partsBySlot[place] != Self.none {
+            let index: Int = Int(partsBySlot[place])
+            guard parts[index].name != slot else { return Self.append(key, to: index, of: parts, nextKeys) }
+            place = (place &+ 1) & mask
+        }
+        partsBySlot[place] = part
+        parts[partCount] = Group(name: Int32(slot), first: key, last: key)
         partCount &+= 1
+        for index in 0..<serverCount where servers[index].name == node { return Self.append(part, to: index, of: servers, nextParts) }
+        servers[serverCount] = Group(name: Int32(node), first: part, last: part)
+        serverCount &+= 1
+    }
+
+    /// Elements are replaced whole: with the thread sanitizer, Swift 6.3 cannot compile a change in place.
+    @inline(always) private static func append(
+        _ member: Int32, to index: Int, of groups: UnsafeMutableBufferPointer<Group>, _ successors: UnsafeMutableBufferPointer<Int32>
+    ) {
+        let group: Group = groups[index]
+        successors[Int(group.last)] = member
+        groups[index] = Group(name: group.name, first: group.first, last: member)
     }
 }

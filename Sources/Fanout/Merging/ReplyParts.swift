@@ -71,6 +71,31 @@ struct ReplyParts {
     /// Copies of all parts.
     var all: [[UInt8]] { places.indices.map { Array(self[$0]) } }
 
+    /// Returns one array that has the next element of each of these `parts` in turn. Nil unless the replies are arrays of just so many strings.
+    func elements(takenFrom parts: [Int]) -> [UInt8]? {
+        guard interrupted.isEmpty else { return nil }
+        let all: Span<UInt8> = bytes.span
+        var unread: [Range<Int>] = places
+        for part in unread.indices {
+            var reader: ReplyReader = ReplyReader()
+            guard case .array? = reader.next(in: all.extracting(unread[part])) else { return nil }
+            unread[part] = (unread[part].lowerBound + reader.offset)..<unread[part].upperBound
+        }
+        var list: [UInt8] = []
+        list.reserveCapacity(byteCount)
+        CommandWriter.appendHead(argumentCount: parts.count, to: &list)
+        for part in parts {
+            let rest: Range<Int> = unread[part]
+            var reader: ReplyReader = ReplyReader()
+            switch reader.next(in: all.extracting(rest)) {
+            case .bulkString?, .nullBulkString?, .null?: list.append(all, in: rest.lowerBound..<(rest.lowerBound + reader.offset))
+            default: return nil
+            }
+            unread[part] = (rest.lowerBound + reader.offset)..<rest.upperBound
+        }
+        return unread.allSatisfy(\.isEmpty) ? list : nil
+    }
+
     /// Passes on one array of all replies, in pieces. Returns false, and passes on nothing, unless each reply is an array with one element.
     func passElementsInOrder(to pass: (UnsafeRawBufferPointer) -> Void) -> Bool {
         // `*1` and its line end.

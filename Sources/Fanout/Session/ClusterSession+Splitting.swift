@@ -16,8 +16,11 @@ extension ClusterSession {
         let pieces = CommandSplit(arguments, step: traits.keyStep) { [map] in map.slot(of: $0) }.parts
         guard pieces.allSatisfy({ $0.slot >= 0 }) else { return complete(record, ClusterReply.noRoute, part: part) }
         guard pieces.count > 1 else { return wait(WaitingRequest(record, [UInt8](request), slot: pieces[0].slot, part: part)) }
-        let keyPlaces = merge == .by(.values) ? pieces.map(\.keyPlaces) : []
-        let answer = GatheredAnswer(place: record.place, partCount: pieces.count, merge, keyPlaces: keyPlaces, changesData: !traits.isReadOnly)
+        var keyParts: [Int] = Array(repeating: 0, count: merge == .by(.values) ? (arguments.count - 1) / traits.keyStep : 0)
+        for (index, piece) in pieces.enumerated() where !keyParts.isEmpty {
+            for key in piece.keyPlaces { keyParts[key] = index }
+        }
+        let answer = GatheredAnswer(place: record.place, partCount: pieces.count, merge, keyParts: keyParts, changesData: !traits.isReadOnly)
         var first = 0
         if part < 0 { record.answer = answer } else { first = record.gather().divide(part, into: answer) }
         for (index, piece) in pieces.enumerated() { wait(WaitingRequest(record, piece.request, slot: piece.slot, part: first + index)) }
@@ -65,18 +68,22 @@ extension ClusterSession {
     /// Sends one command for each slot, if nothing is in the way of any: the usual case, which copies nothing twice. Returns false if
     /// nothing was done.
     func splitAtOnce(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge, _ options: SubmitOptions) -> Bool {
-        KeyGroups.withEmpty { split(request, traits, merge, options, into: &$0) }
-    }
-
-    private func split(_ request: Span<UInt8>, _ traits: CommandTraits, _ merge: ReplyMerge, _ options: SubmitOptions, into groups: inout KeyGroups)
-        -> Bool
-    {
         var reader = ReplyReader()
-        let (map, step) = (map, traits.keyStep)
-        let mayAskReplica = options.mayAskReplica
+        let step: Int = traits.keyStep
         guard options.areUsual, case .array(let count)? = reader.next(in: request), count > step,
             (count - 1) % step == 0, (count - 1) / step <= KeyGroups.keysMax
         else { return false }
+        let keyCount: Int = (count - 1) / step
+        return KeyGroups.withEmpty(capacity: keyCount) { split(request, &reader, keyCount: keyCount, traits, merge, options, into: &$0) }
+    }
+
+    /// - Parameter reader: stands before the command's name.
+    private func split(
+        _ request: Span<UInt8>, _ reader: inout ReplyReader, keyCount: Int, _ traits: CommandTraits, _ merge: ReplyMerge, _ options: SubmitOptions,
+        into groups: inout KeyGroups
+    ) -> Bool {
+        let (map, step) = (map, traits.keyStep)
+        let mayAskReplica = options.mayAskReplica
         let nameStart = reader.offset
         _ = reader.nextBulkString(in: request)
         let name = nameStart..<reader.offset
@@ -84,7 +91,7 @@ extension ClusterSession {
         let isClear =
             !hasFormerPlans && waiting.isEmpty && !isAloneInFlight && refusedSlots.isEmpty && unsettledUntil <= pending.head
             && movingSlots.isIdle && (mayAskReplica || !awaitsReplicaRead(of: -1))
-        for _ in 0..<(count - 1) / step {
+        for _ in 0..<keyCount {
             let start = reader.offset
             guard let key = reader.nextBulkString(in: request) else { return false }
             for _ in 1..<max(1, step) { _ = reader.nextBulkString(in: request) }
@@ -94,15 +101,12 @@ extension ClusterSession {
             else { return false }
             groups.add(start..<reader.offset, slot: slot, node: node)
         }
-        for place in groups.serverPlaces where !links.canSend(to: groups.server(at: place).node) { return false }
+        for place in 0..<groups.serverCount where !links.canSend(to: groups.server(at: place).node) { return false }
         guard groups.partCount > 1 else { return sendAtOnce(request, slot: groups.part(0).slot, isVerbatim: true, options, map) }
-        var keyPlaces: [[Int]] = []
-        if groups.partCount < groups.keyCount, merge == .by(.values) {
-            for index in 0..<groups.partCount { keyPlaces.append(Array(groups.part(index).keys)) }
-        }
+        let keyParts: [Int] = groups.partCount < groups.keyCount && merge == .by(.values) ? groups.keyParts : []
         let record = expect(options)
-        record.answer = GatheredAnswer(place: record.place, partCount: groups.partCount, merge, keyPlaces: keyPlaces, changesData: !traits.isReadOnly)
-        for place in groups.serverPlaces {
+        record.answer = GatheredAnswer(place: record.place, partCount: groups.partCount, merge, keyParts: keyParts, changesData: !traits.isReadOnly)
+        for place in 0..<groups.serverCount {
             let (node, parts) = groups.server(at: place)
             lane(of: node).append(parts, of: groups, in: request, name: name, step: step, place: record.place, isRead: mayAskReplica)
         }

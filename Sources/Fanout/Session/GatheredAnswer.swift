@@ -17,7 +17,7 @@ final class GatheredAnswer {
     /// What gives the replies to some parts the client's names for keys.
     var rewrites: [Int: ReplyRewrite] = [:]
     private let merge: ReplyMerge
-    private let keyPlaces: [[Int]]
+    private let keyParts: [Int]
     private let request: [UInt8]
     private let heldRequest: HeldShare?
     private var replies: ReplyParts { didSet { held.change(to: replies.byteCount) } }
@@ -31,15 +31,15 @@ final class GatheredAnswer {
     /// Parts that are asked for again in pieces. The pieces have the numbers from `first` on, after those of all parts.
     private var divisions: [(part: Int, first: Int, answer: GatheredAnswer)] = []
 
-    /// - Parameter keyPlaces: which keys of the request each part is about; empty if each is about the next one.
+    /// - Parameter keyParts: the part that is about each key of the request; empty if each part is about the next key.
     init(
-        place: Int, partCount: Int = 1, _ merge: ReplyMerge = .by(.succeeded), keyPlaces: [[Int]] = [], request: [UInt8] = [],
+        place: Int, partCount: Int = 1, _ merge: ReplyMerge = .by(.succeeded), keyParts: [Int] = [], request: [UInt8] = [],
         changesData: Bool = true,
         bytesMax: Int = .max
     ) {
         self.place = place
         self.merge = merge
-        self.keyPlaces = keyPlaces
+        self.keyParts = keyParts
         self.request = request
         heldRequest = HeldShare(request.count)
         self.changesData = changesData
@@ -155,7 +155,7 @@ final class GatheredAnswer {
     /// Passes on the whole answer, once it is complete.
     func pass(to answers: any ClusterAnswers) {
         if let verdict { return answers.answerEnded(verdict) }
-        let isPassed = merge == .by(.values) && keyPlaces.isEmpty && replies.passElementsInOrder(to: answers.answer)
+        let isPassed = merge == .by(.values) && keyParts.isEmpty && replies.passElementsInOrder(to: answers.answer)
         if !isPassed { reply.withUnsafeBytes { answers.answer($0) } }
         answers.answerEnded(nil)
     }
@@ -182,7 +182,15 @@ final class GatheredAnswer {
         if case .results = merge { return results }
         if case .by(.succeeded) = merge, rewrites.isEmpty, replies.count == 1 || replies.count > 1 && isSuccess { return Array(replies[0]) }
         if changesData, replies.count > 1, merge != .by(.oneSucceeded), let error = refusalOfPart(where: isError) { return error }
+        if !keyParts.isEmpty, rewrites.isEmpty, let values = replies.elements(takenFrom: keyParts) { return values }
         return merge.merged(clientReplies, places: keyPlaces, request: request)
+    }
+
+    /// The keys that each part is about.
+    private var keyPlaces: [[Int]] {
+        var places: [[Int]] = Array(repeating: [], count: keyParts.isEmpty ? 0 : partCount)
+        for (key, part) in keyParts.enumerated() { places[part].append(key) }
+        return places
     }
 
     /// The same with the server's names for keys.
