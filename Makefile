@@ -24,8 +24,8 @@ STAGES := $(filter-out test lint,$(shell sed -n 's/^\[stages\.\(.*\)\]$$/\1/p' T
 # apt and the build folder each take one user at a time.
 .NOTPARALLEL:
 
-LIBRARIES = libevent openssl yaml-0.1 zlib libnghttp2
-LIBRARY_PACKAGES = pkg-config libevent-dev libssl-dev libyaml-dev zlib1g-dev libnghttp2-dev
+LIBRARIES = libevent openssl yaml-0.1 zlib libdeflate libnghttp2
+LIBRARY_PACKAGES = pkg-config libevent-dev libssl-dev libyaml-dev zlib1g-dev libdeflate-dev libnghttp2-dev
 
 # Debian's redis-server and redis-sentinel start and enable services. They only add links to a program of redis-tools, which acts by the
 # name that it is called by. So a machine without them gets such links here.

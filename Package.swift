@@ -34,6 +34,7 @@ let package = Package(
         .systemLibrary(name: "COpenSSL", pkgConfig: "openssl", providers: [.apt(["libssl-dev"])]),
         .systemLibrary(name: "CYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
         .systemLibrary(name: "CZlib", pkgConfig: "zlib", providers: [.apt(["zlib1g-dev"])]),
+        .systemLibrary(name: "CLibdeflate", pkgConfig: "libdeflate", providers: [.apt(["libdeflate-dev"])]),
         .systemLibrary(name: "CNghttp2", pkgConfig: "libnghttp2", providers: [.apt(["libnghttp2-dev"])]),
 
         pure("Bytes"),
@@ -56,7 +57,7 @@ let package = Package(
         pure("Observability", ["RESP", "Bytes"]),
         pure("Diagnosis", ["Leadership", "Sentinel", "Servers", "Settings", "Observability", "Rendering", "Access", "Bytes"]),
         pure("Migration", ["Servers", "RESP"]),
-        pure("Compression", ["Bytes", "CZlib"]),
+        pure("Compression", ["Bytes", "CLibdeflate", "CZlib"]),
 
         .target(name: "CCrashReport"),
         .target(name: "EventLoop", dependencies: ["CCrashReport", "CLibevent", "COpenSSL", "Bytes"], swiftSettings: hot),

@@ -11,7 +11,7 @@ FROM ${BUILD_IMAGE} AS build
 # hadolint ignore=DL3008
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-        libevent-dev libnghttp2-dev libssl-dev libyaml-dev pkg-config zlib1g-dev \
+        libdeflate-dev libevent-dev libnghttp2-dev libssl-dev libyaml-dev pkg-config zlib1g-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
 # A layer of its own: the packages are fetched anew only when the manifest changes.
@@ -30,7 +30,7 @@ FROM ${RUN_IMAGE}
 # hadolint ignore=DL3008
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-        ca-certificates libevent-2.1-7 libnghttp2-14 libssl3 libyaml-0-2 zlib1g \
+        ca-certificates libdeflate0 libevent-2.1-7 libnghttp2-14 libssl3 libyaml-0-2 zlib1g \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/*-old /var/log/apt /var/log/dpkg.log \
     && groupadd --system --gid 10001 mastergate \
     && useradd --system --uid 10001 --gid 10001 --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin mastergate

@@ -14,7 +14,7 @@ rm -rf "$tree"
 # The symbols stay, so that the backtrace of a crash can be resolved.
 strip --strip-debug "$tree/bin/mastergate"
 
-for library in $(ldd "$1" | awk '$1 ~ /^lib(event|yaml|nghttp2|ssl|crypto)/ { print $3 }'); do
+for library in $(ldd "$1" | awk '$1 ~ /^lib(deflate|event|yaml|nghttp2|ssl|crypto)/ { print $3 }'); do
     install -D -m 0644 -t "$tree/lib/mastergate" "$library"
     package=$(dpkg -S "*/$(basename "$library")" | head -n 1 | cut -d: -f1)
     install -D -m 0644 "/usr/share/doc/$package/copyright" "$tree/share/doc/mastergate/copyright.$package"

@@ -1,45 +1,21 @@
 import Bytes
+import CLibdeflate
 import CZlib
 
-/// The gzip coding of HTTP (RFC 9110, section 8.4.1.3), by zlib.
+/// The gzip coding of HTTP (RFC 9110, section 8.4.1.3). libdeflate is quicker but cannot continue a stream, so zlib takes a body in parts.
 package enum Gzip {
     /// Favours speed over size, because a body is sent only once.
     private static let level: Int32 = 1
 
-    /// A longer body is first tried by samples from all over it, because it may be compressed or encrypted already.
-    private static let sampledBytesMin: Int = 16 << 10
-    private static let sampleCount: Int = 8
-    private static let sampleBytes: Int = 256
-
-    /// Returns the compressed `bytes`; nil if they or their samples would not be shorter, or there is not enough memory.
+    /// Returns the compressed `bytes`; nil if they would not be shorter, or there is not enough memory.
     package static func compress(_ bytes: UnsafeRawBufferPointer) -> [UInt8]? {
-        guard bytes.count < sampledBytesMin || deflated(samples(of: bytes)) != nil else { return nil }
-        // zlib counts its input in 32 bits.
-        guard let start = bytes.baseAddress, bytes.count > 0, bytes.count <= Int(Int32.max) else { return nil }
-        var stream = z_stream()
-        guard mg_gzip_init(&stream, level) == Z_OK else { return nil }
-        defer { deflateEnd(&stream) }
+        guard !bytes.isEmpty, !ByteVariety.isRandom(bytes), let compressor = libdeflate_alloc_compressor(level) else { return nil }
+        defer { libdeflate_free_compressor(compressor) }
         // A result that does not fit is not shorter.
-        let capacity = bytes.count
-        var isWhole = false
-        let compressed = [UInt8](unsafeUninitializedCapacity: capacity) { output, count in
-            stream.next_in = UnsafeMutablePointer(mutating: start.assumingMemoryBound(to: UInt8.self))
-            stream.avail_in = UInt32(bytes.count)
-            stream.next_out = output.baseAddress
-            stream.avail_out = UInt32(capacity)
-            isWhole = deflate(&stream, Z_FINISH) == Z_STREAM_END
-            count = capacity - Int(stream.avail_out)
+        let compressed = [UInt8](unsafeUninitializedCapacity: bytes.count) { output, count in
+            count = libdeflate_gzip_compress(compressor, bytes.baseAddress, bytes.count, output.baseAddress, bytes.count)
         }
-        return isWhole ? compressed : nil
-    }
-
-    private static func samples(of bytes: UnsafeRawBufferPointer) -> [UInt8] {
-        var samples: [UInt8] = []
-        for number in 0..<sampleCount {
-            let middle: Int = bytes.count / (2 * sampleCount) * (2 * number + 1)
-            samples.append(contentsOf: UnsafeRawBufferPointer(rebasing: bytes[middle..<(middle + sampleBytes)]))
-        }
-        return samples
+        return compressed.isEmpty ? nil : compressed
     }
 
     /// The head of a gzip member without a name or a time (RFC 1952, section 2.3).

@@ -27,7 +27,7 @@ import Testing
         "Observability": ["RESP", "Bytes"],
         "Diagnosis": ["Leadership", "Sentinel", "Servers", "Settings", "Observability", "Rendering", "Access", "Bytes"],
         "Migration": ["Servers", "RESP"],
-        "Compression": ["Bytes", "CZlib"],
+        "Compression": ["Bytes", "CLibdeflate", "CZlib"],
         "EventLoop": ["CCrashReport", "CLibevent", "COpenSSL", "Bytes", "Glibc", "Musl"],
         "Logs": ["EventLoop", "Rendering", "Observability", "Bytes", "Logging"],
         "Certificates": ["EventLoop", "Settings", "Observability", "Logging"],
@@ -202,7 +202,10 @@ import Testing
 
     @Test("each C library is imported by one module, and nobody imports Foundation or Dispatch")
     func libraries() {
-        let owners = ["CLibevent": "EventLoop", "COpenSSL": "EventLoop", "CYAML": "Settings", "CZlib": "Compression", "CNghttp2": "HTTP2"]
+        let owners = [
+            "CLibevent": "EventLoop", "COpenSSL": "EventLoop", "CYAML": "Settings", "CZlib": "Compression", "CLibdeflate": "Compression",
+            "CNghttp2": "HTTP2",
+        ]
         let banned: Set = ["Foundation", "FoundationNetworking", "Dispatch"]
         for file in sources {
             for name in file.imports {
