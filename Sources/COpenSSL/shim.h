@@ -110,6 +110,20 @@ static inline void mg_md5(const void *data, size_t length, unsigned char *digest
 static inline void mg_sha1(const void *data, size_t length, unsigned char *digest) { SHA1(data, length, digest); }
 #pragma GCC diagnostic pop
 
+// Lets `ssl` write into a buffer of `size` bytes instead of its socket. Returns the end from which that is read; NULL without memory.
+static inline BIO *mg_ssl_collect_output(SSL *ssl, size_t size) {
+    BIO *written = NULL, *read = NULL;
+    if (BIO_new_bio_pair(&written, size, &read, 1) != 1) return NULL;
+    SSL_set0_wbio(ssl, written);
+    return read;
+}
+
+// Lets it write to the socket again, from which it still reads.
+static inline void mg_ssl_end_collecting(SSL *ssl) {
+    BIO_up_ref(SSL_get_rbio(ssl));
+    SSL_set0_wbio(ssl, SSL_get_rbio(ssl));
+}
+
 // The reason of an error in words; NULL where OpenSSL has none.
 static inline const char *mg_ssl_reason(unsigned long code) {
     return ERR_SYSTEM_ERROR(code) ? strerror(ERR_GET_REASON(code)) : ERR_reason_error_string(code);

@@ -110,6 +110,38 @@ struct SecurePair {
         #expect(pair.turn { pair.server.received.count == records * bytes })
     }
 
+    @Test("exactly the bytes that do not count as unsent reach a peer that reads late") func unsentBytesAreExact() throws {
+        let pair = try SecurePair { $0.pauseReading() }
+        let socket = pair.connect()
+        #expect(pair.turn { pair.server.events == ["opened"] && pair.client.events == ["opened"] })
+        let sent = [UInt8](repeating: 7, count: 32 << 20)
+        socket.send(sent)
+        #expect(pair.turn { socket.isWaitingWritable })
+        socket.holdWriting()
+        let count = sent.count - socket.unsentBytes
+        #expect(count > 0 && count < sent.count)
+        pair.accepted.sockets[0].resumeReading()
+        #expect(pair.turn { pair.server.received.count >= count })
+        for _ in 0..<10 { pair.loop.turn(waiting: false) }
+        #expect(pair.server.received.count == count)
+        socket.resumeWriting()
+        pair.loop.turn(waiting: false)
+        #expect(pair.turn { pair.server.received.count == sent.count })
+    }
+
+    @Test("the end behind full records is reported after them") func endBehindFullRecords() throws {
+        let pair = try SecurePair { $0.pauseReading() }
+        let socket = pair.connect()
+        #expect(pair.turn { pair.server.events == ["opened"] && pair.client.events == ["opened"] })
+        let sent = (0..<32 << 10).map { UInt8(truncatingIfNeeded: $0 / 7) }
+        socket.send(sent)
+        pair.loop.turn(waiting: false)
+        socket.halfClose()
+        pair.accepted.sockets[0].resumeReading()
+        #expect(pair.turn { pair.server.events.count == 2 })
+        #expect(pair.server.received == sent)
+    }
+
     @Test("the handshake completes even if reading was paused from the start")
     func theHandshakeCompletesEvenIfReadingWasPausedFromTheStart() throws {
         let pair = try SecurePair { $0.pauseReading() }

@@ -26,7 +26,7 @@ extension StreamSocket {
     @inline(__always) func readOnce() -> Int? {
         let buffer = bufferForRead()
         if let tls {
-            switch tls.read(into: buffer) {
+            switch tls.readRecords(into: buffer) {
             case .done(let count): return count
             case .ended: return 0
             case .wantsRead: return nil

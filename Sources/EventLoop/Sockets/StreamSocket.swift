@@ -252,7 +252,7 @@ public final class StreamSocket: SocketEventHandler {
             return count > 0 ? .wrote(count) : .wouldBlock
         }
         if let tls {
-            switch tls.write(bytes) {
+            switch tls.writeRecords(bytes) {
             case .done(let count): return .wrote(count)
             case .wantsRead, .wantsWrite: return .wouldBlock
             case .ended: return .failed(IOError("TLS", detail: "closed by the peer"))

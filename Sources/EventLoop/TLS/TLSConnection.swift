@@ -12,13 +12,17 @@ final class TLSConnection {
     private let ssl: OpaquePointer
     /// Address of the client, on the server side.
     var client: SocketAddress?
+    /// Nil unless the beginning of the unsent text is encrypted already.
+    private var batch: RecordBatch?
+    /// The end or the failure that a read has met behind the bytes that it has returned.
+    private var nextRead: Outcome?
 
     init(_ ssl: OpaquePointer) { self.ssl = ssl }
 
     deinit { SSL_free(ssl) }
 
     /// Whether OpenSSL holds buffered bytes, which the kernel no longer reports as readable.
-    var hasPending: Bool { SSL_has_pending(ssl) == 1 }
+    var hasPending: Bool { SSL_has_pending(ssl) == 1 || nextRead != nil }
 
     /// Whether the handshake selected HTTP/2.
     var hasAgreedOnHTTP2: Bool { mg_ssl_speaks_h2(ssl) == 1 }
@@ -38,14 +42,54 @@ final class TLSConnection {
         return outcome(SSL_do_handshake(ssl), "TLS handshake")
     }
 
+    /// Reads one record at most.
     func read(into buffer: UnsafeMutableRawBufferPointer) -> Outcome {
         ERR_clear_error()
         return outcome(SSL_read(ssl, buffer.baseAddress, Int32(clamping: buffer.count)), "TLS read")
     }
 
+    /// Writes one record at most.
     func write(_ bytes: UnsafeRawBufferPointer) -> Outcome {
         ERR_clear_error()
         return outcome(SSL_write(ssl, bytes.baseAddress, Int32(clamping: bytes.count)), "TLS write")
+    }
+
+    /// Reads on behind a full record, as within a large value. The descriptor must not block.
+    func readRecords(into buffer: UnsafeMutableRawBufferPointer) -> Outcome {
+        if let met = nextRead.take() { return met }
+        var total: Int = 0
+        while true {
+            let result: Outcome = read(into: UnsafeMutableRawBufferPointer(rebasing: buffer[total...]))
+            switch result {
+            case .done(let count):
+                total += count
+                let mayHaveMore: Bool = count == RecordBatch.recordBytes || total > RecordBatch.recordBytes && hasPending
+                guard mayHaveMore, total < buffer.count else { return .done(total) }
+            case _ where total == 0: return result
+            case .wantsRead: return .done(total)
+            case .wantsWrite, .ended, .failed:
+                nextRead = result
+                return .done(total)
+            }
+        }
+    }
+
+    /// Writes several records at once. `bytes` must begin with those of the last call that it has not reported as done.
+    func writeRecords(_ bytes: UnsafeRawBufferPointer) -> Outcome {
+        if batch == nil, bytes.count > RecordBatch.recordBytes {
+            ERR_clear_error()
+            batch = RecordBatch(bytes, ssl)
+            endBatchIfEmpty()
+        }
+        guard let batch else { return write(bytes) }
+        defer { endBatchIfEmpty() }
+        return batch.send(to: SSL_get_rfd(ssl))
+    }
+
+    private func endBatchIfEmpty() {
+        guard batch?.isEmpty == true else { return }
+        mg_ssl_end_collecting(ssl)
+        batch = nil
     }
 
     /// Sends a closure alert, if the kernel takes it at once (RFC 8446, section 6.1), so the peer knows that nothing was cut off.
