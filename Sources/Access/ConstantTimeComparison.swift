@@ -25,8 +25,10 @@ enum ConstantTimeComparison {
     static func isEqual(_ candidate: Span<UInt8>, toKnownLength expected: [UInt8]) -> Bool {
         guard candidate.count == expected.count else { return false }
         var difference: UInt8 = 0
-        for index in 0..<candidate.count {
-            difference |= candidate[index] ^ expected[index]
+        // With checks of bounds, the compiler would not vectorize the loop.
+        let known: Span<UInt8> = expected.span
+        for index in candidate.indices {
+            difference |= candidate[unchecked: index] ^ known[unchecked: index]
         }
         return difference == 0
     }

@@ -46,6 +46,11 @@ public struct RawWriter {
         next += 2
     }
 
+    @inlinable @inline(__always) public mutating func write(utf8 scalar: Unicode.Scalar) {
+        guard !scalar.isASCII else { return write(UInt8(truncatingIfNeeded: scalar.value)) }
+        for byte in UTF8.encode(scalar) ?? UTF8.encodedReplacementCharacter { write(byte) }
+    }
+
     /// Writes the decoded `text`, as ``PercentDecoding/append(_:plusIsSpace:to:)`` does. It is never longer than `text`.
     public mutating func write(percentDecoded text: Span<UInt8>, plusIsSpace: Bool) {
         var index = 0

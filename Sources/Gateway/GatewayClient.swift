@@ -63,12 +63,6 @@ public struct GatewayClient: Sendable {
         return BasicCredentials(pair: login)?.isAccepted(by: rules) ?? false
     }
 
-    /// Returns the database of the commands that name none.
-    public func database(under rules: GatewayRules) -> Int {
-        guard !rules.tokens.isEmpty, AccessToken.isToken(login) else { return rules.database }
-        return BearerToken.named(login.span.extracting(droppingFirst: 1), rules)?.database ?? rules.database
-    }
-
     /// Returns this client with the address `peer`, if no rule needed its address when it connected.
     public func connected(from peer: IPAddress?) -> GatewayClient {
         guard !isAddressKnown else { return self }

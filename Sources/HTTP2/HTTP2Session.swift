@@ -112,7 +112,8 @@ public final class HTTP2Session {
         fields.removeAll(keepingCapacity: true)
         while let base = text.baseAddress, let feed = ByteSearch.firstIndex(of: ASCII.lineFeed, in: text.span, from: start) {
             let line = exchange(&start, with: feed + 1)..<feed
-            guard let colon = text[line].dropFirst().firstIndex(of: UInt8(ascii: ":")) else {
+            guard line.count > 1, let colon = ByteSearch.firstIndex(of: UInt8(ascii: ":"), in: text.span, from: line.lowerBound + 1), colon < feed
+            else {
                 if isInterim {
                     return nghttp2_submit_headers(session, UInt8(NGHTTP2_FLAG_NONE.rawValue), stream, nil, fields, fields.count, nil) == 0
                 }

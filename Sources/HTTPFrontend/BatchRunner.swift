@@ -15,15 +15,11 @@ struct BatchRunner {
     func run(_ batch: GatewayBatch) -> Bool {
         if batch.answer.isTransaction { return commands.logging(batch.transaction.requests) { runTransaction(batch) } }
         while client.socket != nil, let part = batch.next {
-            // A long answer is being rendered on another thread.
-            guard client.unfinished?.replies?.answeredCount ?? 0 == 0 else { return false }
+            guard !awaitsRendering else { return false }
             let refused: (answer: GatewayAnswer, shown: ReplyPresentation)
             switch (part, batch.answer.refusal) {
             case (.command(let command), nil):
-                guard client.inFlight.count < client.batchWindow, client.hasRoomForReplies, commands.run(command) else {
-                    return false
-                }
-                batch.advance()
+                guard run(batch, from: command) else { return false }
                 continue
             case (.command(let command), let answer?): refused = (answer, command.presentation)
             case (.refused(let answer, let shown), _): refused = (answer, shown)
@@ -34,6 +30,18 @@ struct BatchRunner {
         }
         return true
     }
+
+    /// Sends the batch's `first` command, and those behind it that need no closer look.
+    private func run(_ batch: GatewayBatch, from first: consuming GatewayCommand) -> Bool {
+        repeat {
+            guard client.inFlight.count < client.batchWindow, client.hasRoomForReplies, commands.run(inPlace: &first) else { return false }
+            batch.advance()
+        } while client.socket != nil && !awaitsRendering && batch.answer.refusal == nil && batch.loadNext(into: &first)
+        return true
+    }
+
+    /// Whether a long answer is being rendered on another thread.
+    private var awaitsRendering: Bool { client.unfinished?.replies?.answeredCount ?? 0 > 0 }
 
     /// Sends a transaction, with nothing else of the client in flight.
     private func runTransaction(_ batch: GatewayBatch) -> Bool {

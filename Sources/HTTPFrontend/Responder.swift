@@ -44,7 +44,12 @@ struct Responder {
 
     /// Writes the most common responses to a pipeline in one go. Returns how many replies it has taken, and their length.
     func respondToLeading(_ bytes: Span<UInt8>, countMax: Int) -> (count: Int, byteCount: Int) {
-        guard let socket = client.socket else { return (0, 0) }
+        guard let socket = client.socket, countMax > 0 else { return (0, 0) }
+        if let batch = client.inFlight[0].batch {
+            let added = batch.addLeading(bytes, countMax: countMax)
+            client.inFlight.dropFirst(added.count)
+            return added
+        }
         let room = context.comfortableOutputBytes - socket.unsentBytes
         let (taken, start, total) = GatewayResponse.writeLeading(
             client.inFlight.all.prefix(max(0, countMax)), replies: bytes, bytesMax: room, client.rules,

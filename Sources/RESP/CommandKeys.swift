@@ -35,6 +35,7 @@ public enum CommandKeys {
         if traits.flags.contains(.movableKeys) { return nil }
         guard traits.firstKey > 0 else { return [] }
         let last = traits.lastKey < 0 ? arguments.count + traits.lastKey : traits.lastKey
+        if last == traits.firstKey, last < arguments.count { return [arguments[last]] }
         var keys: [Range<Int>] = []
         for index in stride(from: traits.firstKey, through: min(last, arguments.count - 1), by: max(1, traits.keyStep)) {
             keys.append(arguments[index])
@@ -81,8 +82,9 @@ public enum CommandKeys {
         var reader = ReplyReader()
         guard case .array(let count)? = reader.next(in: request) else { return nil }
         var places: [Range<Int>] = []
+        places.reserveCapacity(min(count, request.count))
         for _ in 0..<count {
-            guard case .bulkString(let range)? = reader.next(in: request) else { return nil }
+            guard let range = reader.nextBulkString(in: request) else { return nil }
             places.append(range)
         }
         return places

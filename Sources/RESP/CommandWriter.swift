@@ -31,17 +31,26 @@ public enum CommandWriter {
 
     /// Appends `*count`. That many bulk strings must follow.
     public static func appendHead(argumentCount: Int, to output: inout [UInt8]) {
-        output.append(UInt8(ascii: "*"))
-        Decimal.append(argumentCount, to: &output)
-        output.append("\r\n")
+        output.append(atMost: RawWriter.lengthLineBytesMax) { $0.writeLengthLine(UInt8(ascii: "*"), argumentCount) }
     }
 
     /// Appends one bulk string.
     public static func appendBulk(_ bytes: UnsafeBufferPointer<UInt8>, to output: inout [UInt8]) {
-        output.append(UInt8(ascii: "$"))
-        Decimal.append(bytes.count, to: &output)
-        output.append("\r\n")
-        output.append(contentsOf: bytes)
-        output.append("\r\n")
+        output.append(atMost: RawWriter.lengthLineBytesMax + bytes.count + 2) { writer in
+            writer.writeLengthLine(UInt8(ascii: "$"), bytes.count)
+            writer.write(UnsafeRawBufferPointer(bytes))
+            writer.writeLineEnd()
+        }
+    }
+}
+
+extension RawWriter {
+    @inlinable public static var lengthLineBytesMax: Int { 22 }
+
+    /// Writes the line that begins an array or a bulk string.
+    @inlinable @inline(__always) public mutating func writeLengthLine(_ marker: UInt8, _ length: Int) {
+        write(marker)
+        write(decimal: length)
+        writeLineEnd()
     }
 }

@@ -10,7 +10,7 @@ struct JSONEscape {
     /// Parses the escape sequence whose backslash is at `index`.
     ///
     /// - Parameter replacesHalves: whether half of a surrogate pair becomes U+FFFD instead of an error.
-    init(at index: Int, in text: Span<UInt8>, replacesHalves: Bool) throws(JSONProblem) {
+    @inline(always) init(at index: Int, in text: Span<UInt8>, replacesHalves: Bool) throws(JSONProblem) {
         guard index + 1 < text.count else { throw JSONProblem(offset: index, reason: "a string does not end") }
         switch text[index + 1] {
         case UInt8(ascii: "\""), UInt8(ascii: "\\"), UInt8(ascii: "/"): self.init(Unicode.Scalar(text[index + 1]))
@@ -29,7 +29,7 @@ struct JSONEscape {
         self.scalar = scalar
     }
 
-    private init(unicodeAt index: Int, in text: Span<UInt8>, _ replacesHalves: Bool) throws(JSONProblem) {
+    @inline(always) private init(unicodeAt index: Int, in text: Span<UInt8>, _ replacesHalves: Bool) throws(JSONProblem) {
         guard let first = Self.unit(at: index, in: text) else {
             throw JSONProblem(offset: index, reason: "\\u needs four hexadecimal digits")
         }
@@ -52,7 +52,7 @@ struct JSONEscape {
     }
 
     /// Returns the value of the four digits of the `\u` at `index`; nil if there are none.
-    private static func unit(at index: Int, in text: Span<UInt8>) -> UInt16? {
+    @inline(always) private static func unit(at index: Int, in text: Span<UInt8>) -> UInt16? {
         guard text.count - index >= 6, text[index] == UInt8(ascii: "\\"), text[index + 1] == UInt8(ascii: "u") else { return nil }
         var unit: UInt16 = 0
         for offset in 2..<6 {

@@ -45,6 +45,9 @@ public struct JSONCommand: Equatable, Sendable {
     public internal(set) var argumentCount: Int
     /// Whether an argument was `null`.
     public internal(set) var hasNull = false
+
+    /// Returns where `word` is within ``bytes``.
+    public func place(of word: Range<Int>) -> Range<Int> { (word.lowerBound - bytes.lowerBound)..<(word.upperBound - bytes.lowerBound) }
 }
 
 /// Converts commands from JSON, such as `["SET","k",1]`, to RESP.
@@ -164,10 +167,8 @@ private struct JSONCommandReader {
         switch scanner.peek(in: text) {
         case nil: throw problem("the text ends early")
         case UInt8(ascii: "\""):
-            let string = try scanner.string(in: text)
-            let start = appendLength(string.decodedCount, to: &output)
-            try scanner.append(string, in: text, to: &output)
-            return appendEnd(of: start, to: &output)
+            guard let plain = scanner.plainString(in: text) else { return try appendEscapedString(in: text, to: &output) }
+            return append(text.extracting(plain), to: &output)
         case UInt8(ascii: "["), UInt8(ascii: "{"):
             guard rules.acceptsNested else { throw problem("an argument is a string or a number") }
             let start = scanner.index
@@ -186,22 +187,24 @@ private struct JSONCommandReader {
     }
 
     private func append(_ argument: Span<UInt8>, to output: inout [UInt8]) -> Range<Int> {
-        let start = appendLength(argument.count, to: &output)
-        output.append(argument)
-        return appendEnd(of: start, to: &output)
+        argument.withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &output) }
+        return (output.count - 2 - argument.count)..<(output.count - 2)
     }
 
-    private func appendLength(_ count: Int, to output: inout [UInt8]) -> Int {
-        output.append(UInt8(ascii: "$"))
-        Decimal.append(count, to: &output)
-        output.append("\r\n" as StaticString)
-        return output.count
-    }
-
-    private func appendEnd(of start: Int, to output: inout [UInt8]) -> Range<Int> {
-        let end = output.count
-        output.append("\r\n" as StaticString)
-        return start..<end
+    /// The length stands before the string but is known only at its end, so the string is moved behind it.
+    private mutating func appendEscapedString(in text: Span<UInt8>, to output: inout [UInt8]) throws(JSONProblem) -> Range<Int> {
+        let start: Int = output.count
+        try scanner.appendString(in: text, to: &output)
+        let count: Int = output.count - start
+        output.append(atMost: RawWriter.lengthLineBytesMax + 2) { writer in
+            let string: UnsafeMutableRawPointer = writer.next - count
+            (string + Decimal.digitCount(count) + 3).copyMemory(from: string, byteCount: count)
+            writer.next = string
+            writer.writeLengthLine(UInt8(ascii: "$"), count)
+            writer.next += count
+            writer.writeLineEnd()
+        }
+        return (output.count - 2 - count)..<(output.count - 2)
     }
 
     private func problem(_ reason: StaticString) -> JSONProblem { JSONProblem(offset: scanner.index, reason: reason) }

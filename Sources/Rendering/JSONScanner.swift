@@ -4,11 +4,8 @@ import Bytes
 ///
 /// It stores only its position. Every call must pass the same text.
 package struct JSONScanner {
-    /// The range of a string without its quotes, and its length in bytes after unescaping.
-    package struct Text {
-        let content: Range<Int>
-        let decodedCount: Int
-    }
+    /// Bytes of a string that are read for each reservation of output space.
+    private static let chunkBytes: Int = 1024
 
     /// Offset of the next byte.
     package private(set) var index = 0
@@ -40,51 +37,72 @@ package struct JSONScanner {
         return true
     }
 
-    /// Consumes the string that begins here.
-    package mutating func string(in text: Span<UInt8>) throws(JSONProblem) -> Text {
-        let opening = index
-        var position = opening + 1
-        var decodedCount = 0
-        while true {
-            let runStart = position
-            position = JSONText.cleanEnd(text, from: position)
-            decodedCount += position - runStart
-            guard position < text.count else { throw JSONProblem(offset: opening, reason: "a string does not end") }
-            switch text[position] {
-            case UInt8(ascii: "\""):
-                index = position + 1
-                return Text(content: (opening + 1)..<position, decodedCount: decodedCount)
-            case UInt8(ascii: "\\"):
-                let escape = try JSONEscape(at: position, in: text, replacesHalves: replacesHalves)
-                position += escape.length
-                decodedCount += UTF8.width(escape.scalar)
-            case ..<0x20:
-                throw JSONProblem(offset: position, reason: "a control character in a string has to be escaped")
-            default:
-                let sequence = text.withUnsafeBytes { UTF8Scan.sequence(at: position, in: $0) }
-                guard sequence.isValid else { throw JSONProblem(offset: position, reason: "a string is not UTF-8") }
-                position += sequence.length
-                decodedCount += sequence.length
+    /// Consumes the string that begins here if it is plain ASCII, and returns its place without the quotes.
+    mutating func plainString(in text: Span<UInt8>) -> Range<Int>? {
+        let start: Int = index &+ 1
+        let end: Int = JSONText.cleanEnd(text, from: start)
+        guard end < text.count, text[end] == UInt8(ascii: "\"") else { return nil }
+        index = end &+ 1
+        return start..<end
+    }
+
+    /// Consumes the string that begins here, and appends it without its escapes.
+    package mutating func appendString(in text: Span<UInt8>, to output: inout [UInt8]) throws(JSONProblem) {
+        let opening: Int = index
+        index &+= 1
+        var hasEnded: Bool = false
+        while !hasEnded {
+            guard index < text.count else { throw JSONProblem(offset: opening, reason: "a string does not end") }
+            let limit: Int = min(text.count, index &+ Self.chunkBytes)
+            // No escape is shorter than its bytes. The last character may cross the limit, and eight bytes are stored at once.
+            try output.append(atMost: limit &- index &+ 16) { (writer: inout RawWriter) throws(JSONProblem) in
+                hasEnded = try unescape(text, upTo: limit, to: &writer)
             }
         }
     }
 
-    /// Appends the unescaped `string`.
-    package func append(_ string: Text, in text: Span<UInt8>, to output: inout [UInt8]) throws(JSONProblem) {
-        let end = string.content.upperBound
-        var runStart = string.content.lowerBound
-        // Without escapes, both lengths are equal.
-        guard string.decodedCount < string.content.count else {
-            output.append(text, in: string.content)
-            return
+    /// Returns whether the string has ended before `limit`.
+    private mutating func unescape(_ text: Span<UInt8>, upTo limit: Int, to target: inout RawWriter) throws(JSONProblem) -> Bool {
+        var position: Int = index
+        var writer: RawWriter = target
+        defer { (index, target) = (position, writer) }
+        while position < limit {
+            switch text[position] {
+            case UInt8(ascii: "\""):
+                position &+= 1
+                return true
+            case UInt8(ascii: "\\"):
+                let escape = try JSONEscape(at: position, in: text, replacesHalves: replacesHalves)
+                writer.write(utf8: escape.scalar)
+                position &+= escape.length
+            case ..<0x20:
+                throw JSONProblem(offset: position, reason: "a control character in a string has to be escaped")
+            case ..<0x80:
+                position &+= JSONText.copyCleanBytes(of: text, at: position, to: &writer)
+            default:
+                let end: Int = text.withUnsafeBytes { Self.endOfSequences(in: $0, position..<limit) }
+                guard end > position else { throw JSONProblem(offset: position, reason: "a string is not UTF-8") }
+                writer.write(text.extracting(position..<end))
+                position = end
+            }
         }
-        while let backslash = ByteSearch.firstIndex(of: UInt8(ascii: "\\"), in: text, from: runStart), backslash < end {
-            output.append(text, in: runStart..<backslash)
-            let escape = try JSONEscape(at: backslash, in: text, replacesHalves: replacesHalves)
-            output.append(contentsOf: UTF8.encode(escape.scalar) ?? UTF8.encodedReplacementCharacter)
-            runStart = backslash + escape.length
+        return false
+    }
+
+    /// Returns the end of the valid characters beyond ASCII that begin in `range`.
+    private static func endOfSequences(in bytes: UnsafeRawBufferPointer, _ range: Range<Int>) -> Int {
+        var position: Int = range.lowerBound
+        while position < range.upperBound, bytes[position] >= 0x80, case (let length, true) = UTF8Scan.sequence(at: position, in: bytes) {
+            position &+= length
         }
-        output.append(text, in: runStart..<end)
+        return position
+    }
+
+    /// Consumes the string that begins here.
+    private mutating func skipString(in text: Span<UInt8>) throws(JSONProblem) {
+        guard plainString(in: text) == nil else { return }
+        var ignored: [UInt8] = []
+        try appendString(in: text, to: &ignored)
     }
 
     /// Consumes the number that begins here.
@@ -112,7 +130,7 @@ package struct JSONScanner {
     mutating func value(in text: Span<UInt8>, depth: Int) throws(JSONProblem) {
         switch peek(in: text) {
         case nil: throw JSONProblem(offset: index, reason: "the text ends early")
-        case UInt8(ascii: "\""): _ = try string(in: text)
+        case UInt8(ascii: "\""): try skipString(in: text)
         case UInt8(ascii: "["): try list(closing: UInt8(ascii: "]"), isObject: false, in: text, depth: depth)
         case UInt8(ascii: "{"): try list(closing: UInt8(ascii: "}"), isObject: true, in: text, depth: depth)
         case UInt8(ascii: "t"), UInt8(ascii: "f"), UInt8(ascii: "n"): _ = try word(in: text)
@@ -127,7 +145,7 @@ package struct JSONScanner {
         repeat {
             if isObject {
                 guard peek(in: text) == UInt8(ascii: "\"") else { throw JSONProblem(offset: index, reason: "a member begins with its name") }
-                _ = try string(in: text)
+                try skipString(in: text)
                 guard take(UInt8(ascii: ":"), in: text) else { throw JSONProblem(offset: index, reason: "a colon is missing") }
             }
             try value(in: text, depth: depth - 1)

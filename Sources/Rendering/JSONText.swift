@@ -50,6 +50,19 @@ public enum JSONText {
         text.withUnsafeBytes { cleanEnd($0, from: start) }
     }
 
+    /// Writes the byte at `index`, which needs no escaping, and up to seven more of that kind. Returns their number. It may store eight in any case.
+    @inline(always) static func copyCleanBytes(of text: Span<UInt8>, at index: Int, to writer: inout RawWriter) -> Int {
+        guard text.count &- index >= 8 else {
+            writer.write(text[index])
+            return 1
+        }
+        let word: UInt64 = text.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: index, as: UInt64.self) }
+        let count: Int = suspects(UInt64(littleEndian: word)).trailingZeroBitCount / 8
+        writer.next.storeBytes(of: word, as: UInt64.self)
+        writer.next += count
+        return count
+    }
+
     /// Returns whether `text` needs no escaping.
     public static func isClean(_ text: Span<UInt8>) -> Bool {
         guard text.count >= 16 else { return cleanEnd(text, from: 0) == text.count }
@@ -72,8 +85,14 @@ public enum JSONText {
     private static func cleanEnd(_ source: UnsafeRawBufferPointer, from start: Int) -> Int {
         var index = start
         while source.count &- index >= 8 {
-            guard suspects(source.loadUnaligned(fromByteOffset: index, as: UInt64.self)) == 0 else { break }
+            let found: UInt64 = suspects(UInt64(littleEndian: source.loadUnaligned(fromByteOffset: index, as: UInt64.self)))
+            guard found == 0 else { return index &+ found.trailingZeroBitCount / 8 }
             index &+= 8
+            while source.count &- index >= 16,
+                unsafeBitCast(suspects(source.loadUnaligned(fromByteOffset: index, as: SIMD16<Int8>.self)), to: UInt128.self) == 0
+            {
+                index &+= 16
+            }
         }
         while index < source.count, isClean(source[index]) { index &+= 1 }
         return index
@@ -83,7 +102,7 @@ public enum JSONText {
         byte >= 0x20 && byte < 0x80 && byte != UInt8(ascii: "\"") && byte != UInt8(ascii: "\\")
     }
 
-    /// Returns zero if and only if none of the eight bytes of `word` needs escaping.
+    /// Returns zero if none of the eight bytes of `word` needs escaping. Otherwise the lowest bit of the result lies in the first such byte.
     @inline(__always) private static func suspects(_ word: UInt64) -> UInt64 {
         let quote = word ^ 0x2222_2222_2222_2222
         let backslash = word ^ 0x5C5C_5C5C_5C5C_5C5C

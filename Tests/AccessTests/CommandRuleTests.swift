@@ -37,9 +37,9 @@ import Testing
 
     @Test("the denied commands are those that no later rule allows") func theDeniedCommandsAreThoseThatNoLaterRuleAllows() throws {
         func denials(_ lines: String..., byDefault allows: Bool = true) throws -> [String]? {
-            CommandAccess(rules: try lines.map { try CommandRule(parsing: $0) }, allowsByDefault: allows).denials(
-                of: SourceAddress(nil), login: Span()
-            ).map {
+            CommandAccess(rules: try lines.map { try CommandRule(parsing: $0) }, allowsByDefault: allows).applying(
+                to: SourceAddress(nil), login: Span()
+            ).denials.map {
                 $0.map(\.text)
             }
         }

@@ -138,11 +138,23 @@ public struct GatewayCommand: Equatable {
         self.isRerun = isRerun
         self.database = database
         self.presentation = presentation
+        findWords()
+    }
+
+    /// Makes it another command of the same batch, in the same memory.
+    mutating func replaceArguments(with request: Span<UInt8>) {
+        arguments.removeAll(keepingCapacity: true)
+        arguments.append(request)
+        if held !== nil { held = nil }
+        findWords()
+    }
+
+    private mutating func findWords() {
         var reader = ReplyReader()
         guard case .array(let count)? = reader.next(in: arguments.span) else { return }
         argumentCount = count
-        if case .bulkString(let range)? = reader.next(in: arguments.span) { name = range }
-        if case .bulkString(let range)? = reader.next(in: arguments.span) { firstArgument = range }
-        holdIfLarge()
+        name = reader.nextBulkString(in: arguments.span) ?? 0..<0
+        firstArgument = reader.nextBulkString(in: arguments.span)
+        if arguments.count >= HeldMemory.countedBytesMin { holdIfLarge() }
     }
 }

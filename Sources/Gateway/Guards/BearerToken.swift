@@ -52,23 +52,22 @@ enum BearerToken {
     /// The rights of a token.
     enum Rights { case all, readOnly, none }
 
-    /// Returns the rights of `token`. The time taken does not reveal which one was close.
-    static func rights(of token: Span<UInt8>, _ rules: GatewayRules) -> Rights {
+    static func rights(of token: Span<UInt8>, _ rules: GatewayRules) -> Rights { grant(of: token, rules).rights }
+
+    /// Returns the rights of `token`, and its database if `http.tokens` names one. The time taken does not reveal which token was close.
+    static func grant(of token: Span<UInt8>, _ rules: GatewayRules) -> (rights: Rights, database: Int?) {
+        let place: Int? = rules.tokenPlaces.places(of: token).last
+        let database: Int? = place.flatMap { rules.tokens[$0].database }
         if let credentials = rules.credentials, let shown = BasicCredentials(encoded: token),
             credentials.verify(user: shown.user.span, password: shown.password.span)
         {
-            return .all
+            return (.all, database)
         }
-        guard rules.asksForToken else { return rules.credentials.map { $0.matches(token) ? .all : .none } ?? .all }
+        guard rules.asksForToken else { return (rules.credentials.map { $0.matches(token) ? .all : .none } ?? .all, database) }
         let isWhole = rules.token?.matches(token) ?? false
         let isReadOnly = rules.readOnlyToken?.matches(token) ?? false
-        let named = named(token, rules)
-        if isWhole { return .all }
-        return isReadOnly || named?.isReadOnly == true ? .readOnly : named != nil ? .all : .none
-    }
-
-    /// Returns the matching token of `http.tokens`.
-    static func named(_ token: Span<UInt8>, _ rules: GatewayRules) -> AccessToken? {
-        rules.tokenPlaces.places(of: token).last.map { rules.tokens[$0] }
+        if isWhole { return (.all, database) }
+        let isNamedReadOnly: Bool = place.map { rules.tokens[$0].isReadOnly } ?? false
+        return (isReadOnly || isNamedReadOnly ? .readOnly : place != nil ? .all : .none, database)
     }
 }

@@ -59,7 +59,7 @@ public struct CommandTrial {
         arguments = patterns.map(GlobPattern.sample) + [Array("^".utf8)]
         // Only the path of our own dialect can name a database.
         let named: [Int] = AccessToken.isToken(client.login) ? [] : restrictions.flatMap { $0.databases ?? [] }
-        databases = [client.database(under: rules)] + named + (named.max().map { [$0 + 1] } ?? [])
+        databases = [CommandGate(client, rules).database] + named + (named.max().map { [$0 + 1] } ?? [])
     }
 
     /// Returns whether the client may run `command` with any arguments.

@@ -11,11 +11,26 @@ import RESP
 public struct CommandGate {
     private let rules: GatewayRules
     private let client: GatewayClient
+    /// The database of the client's commands that name none.
+    public let database: Int
+    /// Whether the client's token is not valid, or no longer.
+    private let hasWrongToken: Bool
+    /// The rules for the client's own address; nil if the gateway has none.
+    private let applying: ApplyingRules?
+    /// The same for ``tokenLimit``.
+    private let limiting: ApplyingRules?
 
     /// Creates the gate for `client` under the current rules.
     public init(_ client: GatewayClient, _ rules: GatewayRules) {
         self.client = client
         self.rules = rules
+        let login: Span<UInt8> = client.login.span
+        let isToken: Bool = AccessToken.isToken(client.login)
+        let grant = isToken ? BearerToken.grant(of: login.extracting(droppingFirst: 1), rules) : (rights: .all, database: nil)
+        database = grant.database ?? rules.database
+        hasWrongToken = grant.rights == .none
+        applying = rules.access.isOpen ? nil : rules.access.applying(to: client.address.source, login: login)
+        limiting = isToken ? rules.tokenLimit?.applying(to: client.address.source, login: login) : nil
     }
 
     /// Returns why the command at these places of `request`, a complete array of bulk strings, may not run in `database`; nil if
@@ -29,16 +44,13 @@ public struct CommandGate {
         if let answer = Self.refusalOfAnybody(request, name: name, firstArgument: firstArgument, rules, offersStreams: offersStreams) {
             return answer
         }
-        // Nothing more runs for a token that was revoked.
-        if AccessToken.isToken(client.login), BearerToken.rights(of: client.login.span.extracting(droppingFirst: 1), rules) == .none {
-            return .wrongToken
-        }
+        if hasWrongToken { return .wrongToken }
         let (word, second) = (request.extracting(name), request.extracting(firstArgument ?? 0..<0))
         if let answer = client.writeRefusal, !ReadingCommand.isNamed(word, second) { return answer }
         if client.hasReadOnlyToken, ListingCommand.isNamed(word), !isAllowedByName(word) { return ListingCommand.refusal }
-        if let answer = refusal(by: rules.access, request, name, second, database) { return answer }
-        guard let tokenLimit else { return nil }
-        return refusal(by: tokenLimit, request, name, second, database)
+        if let applying, let answer = refusal(by: applying, of: rules.access, request, name, second, database) { return answer }
+        guard let limiting, let tokenLimit, !tokenLimit.isOpen else { return nil }
+        return refusal(by: limiting, of: tokenLimit, request, name, second, database)
     }
 
     /// The rules that hold for the client's token whatever its own rights are; nil for none.
@@ -48,7 +60,7 @@ public struct CommandGate {
     var restrictions: [AccessRestriction] {
         let layers: [CommandAccess] = [rules.access, tokenLimit].compactMap(\.self)
         let sources: [SourceAddress] = [client.address.source] + client.address.others
-        return layers.flatMap { layer in sources.map { layer.restriction(of: $0, login: client.login.span) } }.filter { !$0.isNone }
+        return layers.flatMap { layer in sources.map { layer.applying(to: $0, login: client.login.span).restriction } }.filter { !$0.isNone }
     }
 
     /// Returns why a command is refused to every client; nil if it is not.
@@ -64,38 +76,35 @@ public struct CommandGate {
     }
 
     /// The Redis user that runs the client's commands; nil for the proxy's own.
-    public var redisUser: RedisUser? {
-        rules.access.mapsUsers ? rules.access.redisUser(of: client.address.source, login: client.login.span) : nil
-    }
+    public var redisUser: RedisUser? { applying?.redisUser }
 
-    private func refusal(by access: CommandAccess, _ request: Span<UInt8>, _ name: Range<Int>, _ second: Span<UInt8>, _ database: Int)
-        -> GatewayAnswer?
-    {
-        guard !access.isOpen else { return nil }
-        if let answer = refusal(by: access, of: client.address.source, request, name, second, database) { return answer }
+    /// - Parameter own: the rules of `access` for the client's own address.
+    private func refusal(
+        by own: borrowing ApplyingRules, of access: @autoclosure () -> CommandAccess, _ request: Span<UInt8>, _ name: Range<Int>,
+        _ second: Span<UInt8>,
+        _ database: Int
+    ) -> GatewayAnswer? {
+        if let answer = refusal(by: own, at: client.address.source, request, name, second, database) { return answer }
         for other in client.address.others {
-            if rules.access.redisUser(of: other, login: client.login.span) != redisUser { return .forbidden }
-            if let answer = refusal(by: access, of: other, request, name, second, database) { return answer }
+            if rules.access.applying(to: other, login: client.login.span).redisUser != redisUser { return .forbidden }
+            let there: ApplyingRules = access().applying(to: other, login: client.login.span)
+            if let answer = refusal(by: there, at: other, request, name, second, database) { return answer }
         }
         return nil
     }
 
     private func refusal(
-        by access: CommandAccess, of address: SourceAddress, _ request: Span<UInt8>, _ name: Range<Int>, _ second: Span<UInt8>, _ database: Int
+        by applying: borrowing ApplyingRules, at address: SourceAddress, _ request: Span<UInt8>, _ name: Range<Int>, _ second: Span<UInt8>,
+        _ database: Int
     ) -> GatewayAnswer? {
         let word = request.extracting(name)
-        let login = client.login.span
-        let isAdministrative: Bool = access.namesAdministrative && AdministrativeCommand.isNamed(word, second)
-        guard access.allows(word, second, isAdministrative: isAdministrative, to: address, login: login) else {
-            return isKnown(address) ? .forbidden : challenge
-        }
+        let isAdministrative: Bool = applying.namesAdministrative && AdministrativeCommand.isNamed(word, second)
+        guard applying.allows(word, second, isAdministrative: isAdministrative) else { return isKnown(address) ? .forbidden : challenge }
         // A command runs as one Redis user, so it cannot be kept to the rights of two.
-        if access.mapsUsers, let user = access.redisUser(of: address, login: login), user != redisUser { return .forbidden }
+        if let user = applying.redisUser, user != redisUser { return .forbidden }
         // Webdis's dialect answers 403 to a missing login too.
-        if isScript(word, beyond: access, address) { return isKnown(address) || rules.isWebdis ? .scriptBeyondRules : challenge }
-        guard access.hasRestrictions else { return nil }
-        let restriction = access.restriction(of: address, login: login)
-        if restriction.isNone || ConfinedCommand.isWithin(restriction, request, name: name, database: database) { return nil }
+        if isScript(word, beyond: applying) { return isKnown(address) || rules.isWebdis ? .scriptBeyondRules : challenge }
+        if applying.restriction.isNone || ConfinedCommand.isWithin(applying.restriction, request, name: name, database: database) { return nil }
         return isKnown(address) ? .forbidden : challenge
     }
 
@@ -105,7 +114,7 @@ public struct CommandGate {
     /// Returns whether a rule allows the command by its name, from each address that the client may have.
     private func isAllowedByName(_ word: Span<UInt8>) -> Bool {
         let name: [UInt8] = [UInt8](word)
-        return client.address.allSatisfy { rules.access.allowsByName(name.span, to: $0, login: client.login.span) }
+        return client.address.allSatisfy { rules.access.applying(to: $0, login: client.login.span).allowsByName(name.span) }
     }
 
     /// Returns whether the client is identified. If so, a refusal is final; otherwise the client may still log in. If a password
@@ -114,17 +123,16 @@ public struct CommandGate {
         // A wrong token was refused before, but only a gateway that has tokens checks them.
         if !rules.isWebdis, rules.asksForToken, AccessToken.isToken(client.login) { return true }
         let access = rules.access
-        return !access.asksForLogins || rules.credentials != nil || access.knows(address, login: client.login.span)
+        return !access.asksForLogins || rules.credentials != nil || access.applying(to: address, login: client.login.span).namesLogin
     }
 
     /// Returns whether the command runs a script that might run what the client may not. A rule may still allow the script
     /// command by name if the client has its own Redis user, whose rights also apply within the script. In Webdis's dialect,
     /// whose rules are only about names, the name is always enough.
-    private func isScript(_ word: Span<UInt8>, beyond access: CommandAccess, _ address: SourceAddress) -> Bool {
+    private func isScript(_ word: Span<UInt8>, beyond applying: borrowing ApplyingRules) -> Bool {
         guard ScriptCommand.isNamed(word) else { return false }
-        let login = client.login.span
-        guard ScriptCommand.couldRun(access.denials(of: address, login: login)) else { return false }
-        guard access.allowsByName(word, to: address, login: login) else { return true }
+        guard ScriptCommand.couldRun(applying.denials) else { return false }
+        guard applying.allowsByName(word) else { return true }
         return !rules.isWebdis && redisUser == nil
     }
 }

@@ -24,6 +24,9 @@ enum StrangerCheck {
 
     /// Returns whether the operator has chosen what a client with this address may do: by a rule for its network, or by listing the commands.
     private static func isChosen(_ address: ClientAddress, by access: CommandAccess) -> Bool {
-        address.allSatisfy { access.namesNetwork(of: $0) || access.denials(of: $0, login: Span()) == nil }
+        address.allSatisfy { source in
+            let applying: ApplyingRules = access.applying(to: source, login: Span())
+            return applying.namesNetwork || applying.denials == nil
+        }
     }
 }

@@ -17,6 +17,7 @@ import Rendering
 public final class BatchAnswer: Equatable {
     /// Bytes collected before a part is sent.
     private static let partBytes = 64 << 10
+    private static let shortReplyBytes: Int = 4 << 10
     private static let tooLarge: StaticString = "the answer is larger than http.max_reply allows"
 
     public private(set) var isTransaction: Bool
@@ -94,6 +95,21 @@ public final class BatchAnswer: Equatable {
             start = end
         }
         return addOne(replies.extracting(start..<replies.count))
+    }
+
+    /// Adds up to `countMax` short replies from the start of `replies`, as long as nothing must be sent. None is an error, or the last one.
+    public func addLeading(_ replies: Span<UInt8>, countMax: Int) -> (count: Int, byteCount: Int) {
+        var count: Int = 0
+        var start: Int = 0
+        while !isTransaction, count < countMax, remaining > 1, body.count < Self.partBytes, start < replies.count,
+            replies[start] != UInt8(ascii: "-"),
+            let end = ReplyFramer.wholeReply(replies, from: start), end - start <= Self.shortReplyBytes
+        {
+            _ = addOne(replies.extracting(start..<end))
+            count += 1
+            start = end
+        }
+        return (count, start)
     }
 
     private func addOne(_ reply: Span<UInt8>) -> Bool {

@@ -65,6 +65,14 @@ public final class GatewayBatch {
     /// Moves on to the next part.
     public func advance() { place += 1 }
 
+    /// Makes `command`, which came from ``next``, the next one, and so saves an allocation. Returns false if ``next`` must be asked.
+    public func loadNext(into command: inout GatewayCommand) -> Bool {
+        guard place < ends.count, refusals.isEmpty || refusals[place] == nil, bytes(of: place).count <= LargeRequest.bytesMin else { return false }
+        let all: [UInt8] = written
+        command.replaceArguments(with: all.span.extracting(bytes(of: place)))
+        return true
+    }
+
     private func part(_ index: Int) -> Part? {
         guard index < ends.count else { return nil }
         if let refusal = refusals[index] { return .refused(refusal, shown) }

@@ -23,11 +23,10 @@ public enum UpstashCommand {
         return {found[1], all}
         """
 
-    /// Returns the replacement for `command`; nil if none is needed.
-    static func translated(_ command: borrowing GatewayCommand, sha1: GatewayRules.SHA1) -> [[UInt8]]? {
-        let request: Span<UInt8> = command.arguments.span
-        guard let firstArgument: Range<Int> = command.firstArgument else { return nil }
-        let word: Span<UInt8> = request.extracting(command.name)
+    /// Returns the replacement for the command at these places of `request`; nil if none is needed.
+    static func translated(_ request: Span<UInt8>, name: Range<Int>, firstArgument: Range<Int>?, sha1: GatewayRules.SHA1) -> [[UInt8]]? {
+        guard let firstArgument else { return nil }
+        let word: Span<UInt8> = request.extracting(name)
         let second: Span<UInt8> = request.extracting(firstArgument)
         switch word.count {
         case 4 where ASCII.equalsIgnoringCase(word, "SCAN"):

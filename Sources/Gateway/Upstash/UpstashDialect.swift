@@ -103,7 +103,7 @@ struct UpstashDialect {
         self.rules = rules
         self.client = client
         gate = CommandGate(client, rules)
-        database = client.database(under: rules)
+        database = gate.database
         look = UpstashRules(
             isBase64: bytes.extracting(head.field("upstash-encoding", in: bytes) ?? 0..<0).spells("base64")
                 || QueryParameters(0..<query.count, in: query).isBase64,
@@ -171,7 +171,9 @@ struct UpstashDialect {
         if let answer = refusal(command) { return refuse(answer) }
         if command.mayLast { command.sender = CommandSender(client) }
         if command.argumentCount == 4, let plan = restToken(command.arguments.span) { return plan }
-        if let arguments = UpstashCommand.translated(command, sha1: rules.sha1) {
+        if let arguments = UpstashCommand.translated(
+            command.arguments.span, name: command.name, firstArgument: command.firstArgument, sha1: rules.sha1)
+        {
             var written: [UInt8] = []
             CommandWriter.append(arguments, to: &written)
             command = GatewayCommand(again: written, database: command.database, command.presentation, sender: command.sender)
@@ -293,9 +295,13 @@ struct UpstashDialect {
         shown.belong(to: answer)
         for (index, one) in read.enumerated() {
             if isTransaction, WithheldCommand.leavesTransaction(written.span.extracting(one.name)) { return refuse(WithheldCommand.notInTransaction) }
-            let command = GatewayCommand(again: Array(written[one.bytes]), database: database, shown)
-            guard let refusal = one.hasNull ? .nullArgument : refusal(command) else {
-                if let arguments = UpstashCommand.translated(command, sha1: rules.sha1) { translations[index] = arguments }
+            let request: Span<UInt8> = written.span.extracting(one.bytes)
+            let name: Range<Int> = one.place(of: one.name)
+            let second: Range<Int>? = one.firstArgument.map(one.place)
+            guard let refusal = one.hasNull ? .nullArgument : gate.refusal(request, name: name, firstArgument: second, database: database) else {
+                if let arguments = UpstashCommand.translated(request, name: name, firstArgument: second, sha1: rules.sha1) {
+                    translations[index] = arguments
+                }
                 continue
             }
             // A transaction runs completely or not at all.

@@ -36,7 +36,7 @@ final class WebSocketSession {
         let rules = connection.rules
         (self.connection, dialect, lastActivity) = (connection, start.dialect, connection.context.loop.nowMilliseconds)
         client = start.client.connected(from: connection.socket?.peer?.ip)
-        commands = WebSocketCommands(isRaw: start.dialect == .raw, database: client.database(under: rules), commandsMax: rules.batchCommandsMax)
+        commands = WebSocketCommands(isRaw: start.dialect == .raw, database: CommandGate(client, rules).database, commandsMax: rules.batchCommandsMax)
         frames = WebSocketFrameReader(messageBytesMax: rules.webSocketMessageBytesMax, checksText: start.dialect != .raw)
     }
 

@@ -82,7 +82,7 @@ final class WebSocketSubscriptions: ChannelListener {
         for isPattern in [false, true] {
             let names = all.filter { $0.isPattern == isPattern }.map(\.name)
             guard !names.isEmpty else { continue }
-            let command = WebSocketCommands.subscription(names, isPattern: isPattern, database: session.client.database(under: rules))
+            let command = WebSocketCommands.subscription(names, isPattern: isPattern, database: CommandGate(session.client, rules).database)
             guard command.refusal(of: session.client, rules) == nil else { return false }
         }
         return true

@@ -78,9 +78,8 @@ struct JSONTreeReader {
     }
 
     private mutating func string(in text: Span<UInt8>) throws(JSONProblem) -> String {
-        let string = try scanner.string(in: text)
         var bytes: [UInt8] = []
-        try scanner.append(string, in: text, to: &bytes)
+        try scanner.appendString(in: text, to: &bytes)
         return String(decoding: bytes, as: UTF8.self)
     }
 
