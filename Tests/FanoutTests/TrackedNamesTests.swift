@@ -1,3 +1,4 @@
+import Forwarding
 import RESP
 import Testing
 
@@ -13,7 +14,7 @@ import Testing
     private static func request(_ text: String) -> [[UInt8]] { text.split(separator: " ").map { Array($0.utf8) } }
 
     private func names(_ request: String, _ keys: String, in pool: Int) throws -> String? {
-        let names = try #require(TrackedNames(Self.routes, [Self.request(request)]))
+        let names = try #require(TrackedNames(Self.routes, TrackingRequests(Self.request(request))))
         return names.names(of: Array(keys.utf8).span, in: pool).map { String(decoding: $0, as: UTF8.self) }
     }
 
@@ -29,7 +30,7 @@ import Testing
     @Test("a prefix is about the client's names, so the servers report all changes")
     func prefixes() throws {
         let request = "CLIENT TRACKING ON BCAST PREFIX t:a PREFIX b"
-        let names = try #require(TrackedNames(Self.routes, [Self.request(request)]))
+        let names = try #require(TrackedNames(Self.routes, TrackingRequests(Self.request(request))))
         #expect(names.sent(Self.request(request)) == Self.request("CLIENT TRACKING ON BCAST"))
         #expect(try self.names(request, "*2\r\n$2\r\nab\r\n$2\r\nba\r\n", in: 1) == "*1\r\n$4\r\nt:ab\r\n")
         #expect(try self.names(request, "*2\r\n$2\r\nab\r\n$2\r\nba\r\n", in: 0) == "*1\r\n$2\r\nba\r\n")
@@ -39,7 +40,7 @@ import Testing
 
     @Test("nothing is translated where no route removes a prefix")
     func untouched() {
-        #expect(TrackedNames(nil, []) == nil)
-        #expect(TrackedNames(KeyRoutes([.init(prefix: [], pool: 0, removesPrefix: false)]), []) == nil)
+        #expect(TrackedNames(nil, nil) == nil)
+        #expect(TrackedNames(KeyRoutes([.init(prefix: [], pool: 0, removesPrefix: false)]), nil) == nil)
     }
 }

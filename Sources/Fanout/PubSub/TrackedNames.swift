@@ -1,4 +1,5 @@
 import Bytes
+import Forwarding
 import RESP
 import Routing
 
@@ -8,18 +9,22 @@ import Routing
 /// A server is asked for all changes, because a prefix among the client's names says little about those of the server.
 public struct TrackedNames {
     private let routes: KeyRoutes
-    /// What the names must begin with; empty for all names.
-    private let prefixes: [[UInt8]]
+    private let requests: TrackingRequests?
 
     /// Returns nil where servers and clients use the same names.
     ///
     /// - Parameter requests: the client's CLIENT TRACKING requests.
-    public init?(_ routes: KeyRoutes?, _ requests: [[[UInt8]]]) {
+    public init?(_ routes: KeyRoutes?, _ requests: TrackingRequests?) {
         guard let routes, routes.renamesKeys else { return nil }
         self.routes = routes
-        let named = requests.map(Self.prefixes)
+        self.requests = requests
+    }
+
+    /// What the names must begin with; empty for all names.
+    private var prefixes: [[UInt8]] {
+        let named: [[[UInt8]]] = requests?.all.map(Self.prefixes) ?? []
         // A request without a prefix is about all keys.
-        prefixes = named.contains(where: \.isEmpty) ? [] : named.flatMap { $0 }
+        return named.contains(where: \.isEmpty) ? [] : named.flatMap { $0 }
     }
 
     /// Returns the request as the servers get it.
@@ -42,6 +47,7 @@ public struct TrackedNames {
             guard case .bulkString(let range)? = reader.next(in: keys) else { break }
             names += routes.databaseAndNames(of: Array(keys.extracting(range)), in: pool).names
         }
+        let prefixes: [[UInt8]] = prefixes
         names.removeAll { name in !prefixes.isEmpty && !prefixes.contains { name.starts(with: $0) } }
         guard !names.isEmpty else { return nil }
         return CommandWriter.encode(names)

@@ -4,14 +4,13 @@ import RESP
 public struct LinkOptions: Equatable {
     public var isNotEvicted = false
     public var isNotTouching = false
-    /// The arguments of each CLIENT TRACKING ON that is in effect.
-    public var tracking: [[[UInt8]]] = []
+    public var tracking: TrackingRequests?
     /// MONITOR, which only the end of a connection turns off.
     public var isMonitoring = false
 
     public init() {}
 
-    public var isEmpty: Bool { !isNotEvicted && !isNotTouching && tracking.isEmpty && !isMonitoring }
+    public var isEmpty: Bool { !isNotEvicted && !isNotTouching && tracking == nil && !isMonitoring }
 
     /// Returns the requests that give these options to a link that has `present`. The server answers each with OK.
     public func requests(from present: LinkOptions) -> [[UInt8]] {
@@ -20,8 +19,8 @@ public struct LinkOptions: Equatable {
         if isNotTouching != present.isNotTouching { requests.append(CommandWriter.encode("CLIENT", "NO-TOUCH", isNotTouching ? "ON" : "OFF")) }
         if tracking != present.tracking {
             // A server refuses a prefix that it tracks already.
-            if !present.tracking.isEmpty { requests.append(CommandWriter.encode("CLIENT", "TRACKING", "OFF")) }
-            requests += tracking.map { CommandWriter.encode($0) }
+            if present.tracking != nil { requests.append(CommandWriter.encode("CLIENT", "TRACKING", "OFF")) }
+            requests += tracking?.all.map { CommandWriter.encode($0) } ?? []
         }
         if isMonitoring, !present.isMonitoring { requests.append(CommandWriter.encode("MONITOR")) }
         return requests

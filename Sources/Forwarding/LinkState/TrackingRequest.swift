@@ -7,21 +7,17 @@ public struct TrackingRequest: Equatable {
     /// Stands for all keys in a message.
     public static let allKeys = Array("_\r\n".utf8)
 
-    private var arguments: [[UInt8]]
-    /// The earlier requests whose prefixes are tracked as well.
-    private var earlier: [[[UInt8]]]
+    /// This one, and the earlier ones whose prefixes are tracked as well.
+    private(set) var requests: TrackingRequests
+    private var arguments: [[UInt8]] { requests.last }
     /// Nil if the client gets its invalidations itself.
     let listener: ClientNumber?
 
     /// - Parameter former: the tracking that was on before.
     init(_ arguments: [[UInt8]], _ known: KnownLinkIDs, after former: TrackingRequest?) {
-        self.arguments = arguments
+        requests = TrackingRequests(arguments, after: former?.requests)
         listener = Self.target(of: arguments).flatMap(known.client)
-        earlier = former?.requests.filter { $0 != arguments && $0.contains { CommandWord.equals($0, "PREFIX") } }.map(Self.withoutRedirection) ?? []
     }
-
-    /// The requests that turn the same tracking on. The last one says where the invalidations go.
-    var requests: [[[UInt8]]] { earlier + [arguments] }
 
     /// The id at Redis of the listener's link.
     var linkID: Int? { Self.target(of: arguments) }
@@ -44,7 +40,7 @@ public struct TrackingRequest: Equatable {
     mutating func followListener(_ known: KnownLinkIDs) -> Bool {
         guard let listener else { return true }
         guard let id = known.link(listener.value) else { return false }
-        arguments = Self.redirected(arguments, to: id)
+        requests.last = Self.redirected(arguments, to: id)
         return true
     }
 

@@ -29,7 +29,8 @@ public struct Restoration {
     public func handOver() -> (state: LinkState, transaction: [UInt8]) {
         var wanted = record.standing.wanted
         if let listener = record.standing.tracking?.listener {
-            wanted.options.tracking = wanted.options.tracking.map { TrackingRequest.redirected($0, to: listener.value) }
+            let request: [[UInt8]] = wanted.options.tracking?.last ?? []
+            wanted.options.tracking?.last = TrackingRequest.redirected(request, to: listener.value)
         }
         record.standing = StandingState()
         return (wanted, record.transaction.handOver())

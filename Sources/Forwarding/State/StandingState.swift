@@ -26,7 +26,7 @@ struct StandingState: ~Copyable {
     var wanted: LinkState {
         var wanted = names
         wanted.options = options
-        wanted.options.tracking = tracking?.requests ?? []
+        wanted.options.tracking = tracking?.requests
         return wanted
     }
 

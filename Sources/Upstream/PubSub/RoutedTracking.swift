@@ -9,10 +9,10 @@ import Routing
 /// Source: https://redis.io/docs/latest/commands/client-tracking/
 final class RoutedTracking {
     unowned let router: Router
-    /// Each CLIENT TRACKING ON of the client, which every link must know.
-    private var accepted: [[[UInt8]]] = []
+    /// What every link must know; nil while tracking is off.
+    private var accepted: TrackingRequests?
     /// What holds again if the masters refuse the request that they were sent.
-    private var former: (accepted: [[[UInt8]]], asked: [ClusterMap.Node])?
+    private var former: (accepted: TrackingRequests?, asked: [ClusterMap.Node])?
     /// Passes the invalidations on if they are for another client.
     private var relay: InvalidationRelay?
     /// The relay for a CLIENT TRACKING until that is sent, and then the former relay until the masters have answered.
@@ -29,14 +29,14 @@ final class RoutedTracking {
 
     init(_ router: Router) { self.router = router }
 
-    var isOn: Bool { !accepted.isEmpty }
+    var isOn: Bool { accepted != nil }
     var isBroadcast: Bool { has("BCAST") }
     /// The number of the client that gets the invalidations; nil for the client itself.
     var target: Int? { relay?.target }
     /// Translates the names of changed keys; nil where that is not needed.
     private var names: TrackedNames? { TrackedNames(router.group.map.routes, accepted) }
 
-    private func has(_ word: StaticString) -> Bool { accepted.contains { TrackingRequest.has(word, in: $0) } }
+    private func has(_ word: StaticString) -> Bool { accepted.map { TrackingRequest.has(word, in: $0.last) } ?? false }
 
     // MARK: Requests
 
@@ -63,7 +63,7 @@ final class RoutedTracking {
         session.submit(
             masters.map { ($0, CommandWriter.encode(request(arguments, for: $0, names) ?? arguments)) }, now: router.context.loop.nowMilliseconds)
         former = (accepted, masters)
-        accepted = turnsOn ? accepted.filter { $0 != arguments } + [arguments] : []
+        accepted = turnsOn ? TrackingRequests(arguments, after: accepted) : nil
         noteTracking(at: masters)
         needsRetry = isOn && masters.count < router.group.map.masters.count
         return false
@@ -91,17 +91,13 @@ final class RoutedTracking {
         return relay.redirected(arguments, at: node)
     }
 
-    /// Returns what makes `node` track for the client; nil while it cannot be told where to send the messages.
-    func requests(for node: ClusterMap.Node) -> [[[UInt8]]]? {
+    /// Returns what makes `node` track for the client; nil if nothing does, or while it cannot be told where to send the messages.
+    func requests(for node: ClusterMap.Node) -> TrackingRequests? {
         let names: TrackedNames? = names
-        guard relay != nil || names != nil || has("REDIRECT") else { return accepted }
-        var requests: [[[UInt8]]] = []
-        var seen: Set<[[UInt8]]> = []
-        for arguments in accepted {
-            guard let request = request(arguments, for: node, names) else { return nil }
-            if seen.insert(request).inserted { requests.append(request) }
-        }
-        return requests
+        guard var requests = accepted, let last = request(requests.last, for: node, names) else { return nil }
+        requests.last = last
+        // Such a server is given no prefixes.
+        return names == nil ? requests : TrackingRequests(last)
     }
 
     /// Returns the CLIENT CACHING that goes with `request`. Redis keeps it beyond any CLIENT command, so it would stay behind on that link.
@@ -119,7 +115,8 @@ final class RoutedTracking {
             return true
         }
         if name == "client|trackinginfo", request.frame.argumentCount == 2, caching != nil || target != nil || names != nil && isBroadcast {
-            router.session.answer(TrackingReport.reply(accepted, hasCaching: caching != nil, protocolVersion: router.session.protocolVersion))
+            router.session.answer(
+                TrackingReport.reply(accepted?.all ?? [], hasCaching: caching != nil, protocolVersion: router.session.protocolVersion))
             return true
         }
         guard name == "client|caching", request.frame.argumentCount == 3 else { return false }
@@ -195,10 +192,10 @@ final class RoutedTracking {
     // MARK: Gaps
 
     /// Goes on with the tracking that the client had on its own link.
-    func restore(_ requests: [[[UInt8]]]) {
+    func restore(_ requests: TrackingRequests) {
         accepted = requests
         stopRelay()
-        relay = requests.last.flatMap(TrackingRequest.target).map { InvalidationRelay(self, target: $0) }
+        relay = TrackingRequest.target(of: requests.last).map { InvalidationRelay(self, target: $0) }
         relay?.isRestored = true
         linkWasLost(hasTracked: true)
     }

@@ -32,10 +32,9 @@ final class ConnectionState {
 
     /// Returns what the link for the client's commands to `node` must have; nil while that cannot be told.
     func options(at node: ClusterMap.Node) -> LinkOptions? {
-        guard let requests = tracking.requests(for: node) else { return nil }
         var options = flags
-        options.tracking = requests
-        return options
+        options.tracking = tracking.requests(for: node)
+        return tracking.isOn && options.tracking == nil ? nil : options
     }
 
     /// Nil unless the client tracks keys.
@@ -192,7 +191,7 @@ final class ConnectionState {
         subscriptions.restore(state, on: link, after: lost)
         if state.topics.contains(where: { $0.name == TrackingRequest.channel }) { invalidate(TrackingRequest.allKeys) }
         if state.options.isMonitoring { monitor.start(answering: nil) }
-        if !state.options.tracking.isEmpty { tracking.restore(state.options.tracking) }
+        if let requests = state.options.tracking { tracking.restore(requests) }
         if !flags.isEmpty || tracking.isOn { router.links.useOwn(leavingTraces: true) }
     }
 

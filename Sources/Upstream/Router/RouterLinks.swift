@@ -21,7 +21,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         /// Whether those are known to be the client's.
         var hasClientOptions = false
 
-        var isTracking: Bool { !options.tracking.isEmpty }
+        var isTracking: Bool { options.tracking != nil }
     }
 
     private(set) var pool: UpstreamPool
@@ -213,7 +213,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func optionsChanged() { for index in entries.indices { entries[index].hasClientOptions = false } }
 
     /// Notes what the client's own CLIENT TRACKING has left on the link to `node`.
-    func noteTracking(_ requests: [[[UInt8]]], at node: ClusterMap.Node) {
+    func noteTracking(_ requests: TrackingRequests?, at node: ClusterMap.Node) {
         if let index = index(of: node) { entries[index].options.tracking = requests }
     }
 
