@@ -25,7 +25,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     private enum Flag: UInt8 {
-        case knowsNumber, hasAskedInformation, hasLeft, awaitsOwnLink
+        case knowsNumber, hasAskedInformation, hasLeft, awaitsOwnLink, triesPop
         /// Requests are being read further up in the stack, and a callee has asked that reader to begin again.
         case isProcessing, isDueAgain
     }
@@ -87,6 +87,12 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var knowsNumber: Bool {
         get { flags[.knowsNumber] }
         set { flags[.knowsNumber] = newValue }
+    }
+
+    /// Whether its one request in flight is the trial of a pop (``WorkerPops``), of which no reply has arrived.
+    var triesPop: Bool {
+        get { flags[.triesPop] }
+        set { flags[.triesPop] = newValue }
     }
 
     /// Returns the translation for this client. The Sentinel port names the same address as master and as replica.
@@ -383,7 +389,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         }
         while offset < bytes.count, socket != nil, slowPath?.isKilled != true {
             // Requests may have returned from a link meanwhile, and those come first.
-            if flags[.isDueAgain] || dispatcher.departure.stopsRequests { return offset }
+            if flags[.isDueAgain] || flags[.triesPop] || dispatcher.departure.stopsRequests { return offset }
             if !access.isKnown, !checkAccess() { return offset }
             if session.isPinned ? awaitsOwnLink(before: span.extracting(droppingFirst: offset)) : session.isMidRequest && router?.takesPiece == false
             {
@@ -453,10 +459,24 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         guard link === dispatcher.link else { return }
+        if flags[.triesPop] { return receivedTrial(bytes, completing: count, from: link) }
         if link.separatesRefusals, count > 0, let reason = disconnection(inPlaceOf: bytes, from: link) { return close(reason) }
         dispatcher.repliesArrived(in: link.context, for: owner)
         pass(bytes, completing: count, atOnce: link.session.ledger.isEmpty, link.context)
         if isRefusedAsStranger(in: bytes) { close(.protocolError, .lingering) }
+    }
+
+    @inline(never) private func receivedTrial(_ replies: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
+        guard let result = WorkerPops(client: self).result(in: replies) else { return }
+        pass(result, completing: count, atOnce: link.session.ledger.isEmpty, link.context)
+    }
+
+    /// Sends a pop whose trial has taken nothing.
+    func sendOnOwnLink(_ pop: [UInt8]) {
+        session.sharedLinkLost(1)
+        begunSlowPath.begunRetries.add([.resend(pop)], countingAt: nil)
+        ImpatientCaller(self)?.returned([.resend(pop)])
+        proceed()
     }
 
     /// Returns nil unless `reply` is a ``WriteRefusal`` that ends the connection.
@@ -522,9 +542,11 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
 
     // MARK: Requests that return
 
-    func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
+    func requestsReturned(_ verdicts: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {
         guard link === dispatcher.link, socket != nil else { return }
-        if let reason = replyHasBegun ? .replyCutShort : pool.recovery.disconnection(after: requests, wasBlocked: false) {
+        let wasPop: Bool = triesPop
+        let requests: [ReturnedRequest] = wasPop ? [WorkerPops(client: self).verdict(from: verdicts)] : verdicts
+        if let reason = replyHasBegun ? .replyCutShort : pool.recovery.disconnection(after: requests, wasBlocked: wasPop) {
             session.sharedLinkLost(requests.count)
             pool.counters.unknownOutcomes += requests.count
             return close(reason)
@@ -827,6 +849,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         slowPath?.subscriberTicket = nil
         slowPath?.lostServer = nil
         own?.drop()
+        if triesPop { WorkerPops(client: self).abandon() }
         dropSharedLink()
         router?.close()
     }

@@ -35,8 +35,8 @@ struct RequestSender {
     }
 
     /// Sends whole requests that leave no state behind.
-    func share(_ requests: UnsafeRawBufferPointer, _ unit: RunPlan.Unit, reads: Int) -> StepResult {
-        share(requests, unit, reads: reads, hasMore: false, at: pool, pool.binding(of: client.owner))
+    func share(_ requests: UnsafeRawBufferPointer, _ unit: RunPlan.Unit, reads: Int, hasMore: Bool = false) -> StepResult {
+        share(requests, unit, reads: reads, hasMore: hasMore, at: pool, pool.binding(of: client.owner))
     }
 
     @inline(always) private func share(
@@ -51,12 +51,13 @@ struct RequestSender {
         if client.session.state.identity == SessionState.unauthenticated, endsLink(requests) {
             return client.session.inFlight > 0 ? .waits : keepOwnLink(count: count)
         }
+        let isTransaction = if case .transaction = unit { true } else { false }
         let answer =
             isRerun && pool.serverGroup == nil
             ? client.dispatcher.dedicatedLink(DedicatedUse(isRerun: true), at: pool, for: seen)
-            : client.dispatcher.link(for: requests.bindMemory(to: UInt8.self).span, unit, reads: reads, at: pool, for: seen)
+            : client.dispatcher.link(
+                for: requests.bindMemory(to: UInt8.self).span, unit, reads: reads, hasMore: hasMore && isTransaction, at: pool, for: seen)
         guard case .ready(let link) = answer else { return route(requests, by: answer, count: count, hasMore: hasMore) }
-        let isTransaction = if case .transaction = unit { true } else { false }
         client.stopWaiting()
         pool.context.countCommands(count, of: client.owner)
         pool.tally.sentRun(count, reads: reads)

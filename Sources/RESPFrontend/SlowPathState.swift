@@ -18,6 +18,7 @@ final class SlowPathState {
     /// The ages of the waiting requests, if the client's library gives up before the hold ends.
     var heldWrites = HeldWrites()
     var own: OwnLink?
+    var pops: WorkerPops.State = WorkerPops.State()
     private(set) var retries: RetryQueue?
     /// The login that a master is checking.
     var login: MasterQuestion?
@@ -52,7 +53,7 @@ final class SlowPathState {
     var heldBytes: Int { input.capacity + (retries?.byteCount ?? 0) + (own?.unsentBytes ?? 0) }
 
     var isOver: Bool {
-        input.isEmpty && own == nil && retries?.isOver != false && login == nil && subscriberTicket == nil
+        input.isEmpty && own == nil && retries?.isOver != false && login == nil && subscriberTicket == nil && pops.isOver
             && outputStall == nil && loggedOutAt == nil && !(waitsForMemory || isNameHidden || isKilled || isDraining)
     }
 }

@@ -25,7 +25,8 @@ struct StepRunner {
         case .skip(let end): return (end, .done)
         case .share(let end, let count, let reads):
             return sender.share(bytes, start..<end, count: count, reads: reads, at: pool, pool.binding(of: client.owner))
-        case .shareTransaction(let end, let count, let reads): return (end, sender.share(upTo(end), .transaction(count), reads: reads))
+        case .shareTransaction(let end, let count, let reads):
+            return (end, sender.share(upTo(end), .transaction(count), reads: reads, hasMore: end < bytes.count))
         case .callScript(let name, let kind, let end): return (end, sender.call(name, kind, upTo(end)))
         case .shareRewritten(let request, let end, let reads): return (end, request.withUnsafeBytes { sender.share($0, .commands(1), reads: reads) })
         case .translate(let translation, let rewritten, let end): return (end, sender.translate(translation, rewritten ?? Array(upTo(end))))
@@ -52,6 +53,8 @@ struct StepRunner {
         case .needLink(let end?) where client.session.unsharedKind == .select && client.isRefusing:
             defer { selectWasRefused(hasMore: end < bytes.count) }
             return (end, sender.useOwnLink(endsHere: true))
+        case .needLink(let end?) where client.session.unsharedKind.mayTakeJob:
+            return (end, WorkerPops(client: client).tryOnSharedLink(upTo(end)) ? .done : sender.useOwnLink(endsHere: true))
         case .needLink(let end): return (end ?? start, end.flatMap(answerGreeting) ?? sender.useOwnLink(endsHere: end != nil))
         case .forward(let end):
             client.own?.forward(upTo(end), atOnce: true)

@@ -21,6 +21,7 @@ struct WaitReview {
             let blocksSilently = pin.mayBlockSilently && (!hasInput || client.silentMilliseconds > client.pool.graceMilliseconds)
             facts.isBlocked = facts.isBlocked || pin.isBlocking || blocksSilently || pin.isEndless && !awaitsOwnLink
         }
+        facts.isBlocked = facts.isBlocked || WorkerPops(client: client).isStalled
         facts.hasUnanswered = facts.hasUnanswered || awaitsReplies || awaitsOwnLink || context.searches[client.owner] != nil
         return ClientWait(facts)
     }
@@ -68,7 +69,7 @@ struct WaitReview {
         if let pin = client.session.pin, pin.awaitedCount > 0 {
             return pin.verdicts(heldBytes: client.own?.link?.heldBackBytes ?? 0)
         }
-        let replyCount: Int = countsReplies ? client.dispatcher.link?.session.ledger.replyCount(of: client.owner) ?? 0 : 0
+        let replyCount: Int = countsReplies && !client.triesPop ? client.dispatcher.link?.session.ledger.replyCount(of: client.owner) ?? 0 : 0
         return client.dispatcher.verdictsIfLeft(count: max(replyCount, client.session.inFlight), of: client.owner, in: context)
     }
 
@@ -94,6 +95,7 @@ struct WaitReview {
         switch ClientWait.verdict(on: peer, wait) {
         case .goOn: break
         case .close(let reason): return client.close(client.dispatcher.departure.hasAborted ? .networkError : reason)
+        case .halfCloseLink where client.triesPop: return client.close(.clientClosed)
         case .halfCloseLink where client.session.isPinned: client.own?.link?.halfClose()
         case .halfCloseLink: client.dispatcher.halfCloseBlockedLink(of: client.owner, at: client.pool)
         }

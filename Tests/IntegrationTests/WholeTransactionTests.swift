@@ -34,6 +34,34 @@ extension RealServers {
             #expect(try post(#"[["SETRANGE","large","999999","x"],["GET","large"],["GET","web"]]"#).text.hasSuffix(#"x"},{"result":"1"}]"#))
         }
 
+        @Test("they share the link of a cluster's node, and follow a slot that moves") func inCluster() throws {
+            let cluster = try RedisCluster()
+            let proxy = try cluster.mastergate(Self.oneLink)
+            let (client, http, source, target) = (try proxy.resp(), try proxy.http(), try cluster.client(0), try cluster.client(1))
+            func increment(_ expected: Int64) throws {
+                try send(["INCR", "b"], ["EXPIRE", "b", "1000"], by: client)
+                #expect(try replies(4, to: client).last == .array([.integer(expected), .integer(1)]))
+            }
+            try source.command("CONFIG", "SET", "slowlog-log-slower-than", "0")
+            for count: Int64 in 1...4 {
+                try increment(count)
+                #expect(try client.command("GET", "b") == .bulk("\(count)"))
+            }
+            try proxy.resp().command("STRLEN", "b")
+            let entries = try source.command("SLOWLOG", "GET", "-1").elements?.compactMap(\.elements) ?? []
+            let link = { (name: String) in entries.first { $0[3].elements?.first?.text == name }?[4] }
+            #expect(link("EXPIRE") != nil && link("EXPIRE") == link("STRLEN"))
+
+            // The slot of the key "b".
+            try target.command("CLUSTER", "SETSLOT", "3300", "IMPORTING", cluster.id(0))
+            try source.command("CLUSTER", "SETSLOT", "3300", "MIGRATING", cluster.id(1))
+            #expect(try source.command("MIGRATE", "127.0.0.1", "\(cluster.nodes[1].port)", "b", "0", "5000") == .ok)
+            #expect(try http.request("POST", "/multi-exec", body: Array(#"[["INCR","b"]]"#.utf8)).text == #"[{"result":5}]"#)
+            for node in [target, source] { try node.command("CLUSTER", "SETSLOT", "3300", "NODE", cluster.id(1)) }
+            try increment(6)
+            #expect(try target.command("GET", "b") == .bulk("6"))
+        }
+
         @Test("one that a pause of writes holds up delays no read of another client") func pausedWrites() throws {
             let redis = try RedisServer()
             let proxy = try redis.mastergate(Self.oneLink)

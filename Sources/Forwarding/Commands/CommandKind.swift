@@ -144,6 +144,9 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
     /// Whether it waits for data if it blocks, as a worker does for its next job.
     public var mayAwaitData: Bool { self == .blocking || self == .readBlocksWhenTold || self == .blocksWhenTold }
 
+    /// Whether it also takes the data that it waits for.
+    public var mayTakeJob: Bool { self == .blocking || self == .blocksWhenTold }
+
     /// Returns whether `request`, a whole request of this kind, may block.
     @inlinable public func blocks(_ request: Span<UInt8>) -> Bool {
         switch self {

@@ -11,19 +11,48 @@ import RESP
 ///
 /// Source: https://redis.io/docs/latest/commands/?group=list and the pages of each.
 public enum BlockingRequest {
-    /// The shortest remaining timeout: 0 would mean none.
-    private static let millisecondsMin = 1
+    /// The shortest timeout. 0 would mean none, and older servers round 0.001 s down to that.
+    private static let millisecondsMin: Int = 2
 
     private static let timeStandsLast: [StaticString] = ["BLPOP", "BRPOP", "BZPOPMIN", "BZPOPMAX", "BLMOVE", "BRPOPLPUSH"]
     private static let timeStandsFirst: [StaticString] = ["BLMPOP", "BZMPOP"]
 
-    /// Returns the position of the last BLOCK among the options. A group, a consumer or a key may have that name too.
-    private static func blockOption(in arguments: [[UInt8]]) -> Int? {
-        var found: Int?
-        var position = 1
-        while position < arguments.count, !CommandWord.equals(arguments[position], "STREAMS") {
-            if CommandWord.equals(arguments[position], "BLOCK") { found = position }
-            position += CommandWord.equals(arguments[position], "GROUP") ? 3 : 1
+    /// The argument that has a command's timeout.
+    struct Timeout {
+        /// With its length and its line end.
+        let argument: Range<Int>
+        let text: Range<Int>
+        let isInSeconds: Bool
+    }
+
+    /// Returns nil unless the whole `request` is one of these commands, and has a timeout.
+    static func timeout(in request: Span<UInt8>) -> Timeout? {
+        var reader: ReplyReader = ReplyReader()
+        guard case .array(let count)? = reader.next(in: request), count > 2, let place = reader.nextBulkString(in: request) else { return nil }
+        let name: Span<UInt8> = request.extracting(place)
+        if ASCII.equalsIgnoringCase(name, "XREAD") || ASCII.equalsIgnoringCase(name, "XREADGROUP") { return blockOption(in: request, &reader) }
+        if timeStandsLast.contains(where: { ASCII.equalsIgnoringCase(name, $0) }) {
+            for _ in 2..<count { _ = reader.nextBulkString(in: request) }
+        } else if !timeStandsFirst.contains(where: { ASCII.equalsIgnoringCase(name, $0) }) {
+            return nil
+        }
+        return nextArgument(in: request, &reader, isInSeconds: true)
+    }
+
+    private static func nextArgument(in request: Span<UInt8>, _ reader: inout ReplyReader, isInSeconds: Bool) -> Timeout? {
+        let start: Int = reader.offset
+        return reader.nextBulkString(in: request).map { Timeout(argument: start..<reader.offset, text: $0, isInSeconds: isInSeconds) }
+    }
+
+    /// Returns the value of the last BLOCK among the options. A group, a consumer or a key may have that name too.
+    private static func blockOption(in request: Span<UInt8>, _ reader: inout ReplyReader) -> Timeout? {
+        var found: Timeout?
+        while let word = reader.nextBulkString(in: request), !CommandWord.equals(request.extracting(word), "STREAMS") {
+            if CommandWord.equals(request.extracting(word), "BLOCK") {
+                found = nextArgument(in: request, &reader, isInSeconds: false)
+            } else if CommandWord.equals(request.extracting(word), "GROUP") {
+                for _ in 0..<2 { _ = reader.nextBulkString(in: request) }
+            }
         }
         return found
     }
@@ -31,22 +60,20 @@ public enum BlockingRequest {
     /// Returns `request` with the rest of its timeout after `elapsed` milliseconds. Returns it unchanged if it does not block,
     /// has no timeout, or has an unreadable one.
     public static func resumed(_ request: [UInt8], elapsedMilliseconds elapsed: Int) -> [UInt8] {
-        var arguments = RequestArguments.all(of: request.span)
-        guard let name = arguments.first, arguments.count > 2 else { return request }
-        if ASCII.equalsIgnoringCase(name, "XREAD") || ASCII.equalsIgnoringCase(name, "XREADGROUP") {
-            guard let word = blockOption(in: arguments), word + 1 < arguments.count,
-                let milliseconds = Decimal.parseIndex(arguments[word + 1]), milliseconds > 0
-            else { return request }
-            arguments[word + 1] = Array("\(max(millisecondsMin, milliseconds - elapsed))".utf8)
+        guard let timeout = timeout(in: request.span) else { return request }
+        let written: [UInt8] = Array(request[timeout.text])
+        let text: String
+        if timeout.isInSeconds {
+            guard let seconds = Double(String(decoding: written, as: UTF8.self)), seconds > 0, seconds < 1e15 else { return request }
+            let left: Int = max(millisecondsMin, Int(seconds * 1000) - elapsed)
+            text = "\(left / 1000).\(String(left % 1000 + 1000).dropFirst())"
         } else {
-            let isFirst = timeStandsFirst.contains { ASCII.equalsIgnoringCase(name, $0) }
-            guard isFirst || timeStandsLast.contains(where: { ASCII.equalsIgnoringCase(name, $0) }) else { return request }
-            let place = isFirst ? 1 : arguments.count - 1
-            guard let seconds = Double(String(decoding: arguments[place], as: UTF8.self)), seconds > 0, seconds < 1e15 else { return request }
-            let left = max(millisecondsMin, Int(seconds * 1000) - elapsed)
-            arguments[place] = Array("\(left / 1000).\(String(left % 1000 + 1000).dropFirst())".utf8)
+            guard let milliseconds = Decimal.parseIndex(written), milliseconds > 0 else { return request }
+            text = String(max(millisecondsMin, milliseconds - elapsed))
         }
-        return CommandWriter.encode(arguments)
+        var resumed: [UInt8] = request
+        resumed.replaceSubrange(timeout.argument, with: "$\(text.utf8.count)\r\n\(text)\r\n".utf8)
+        return resumed
     }
 }
 

@@ -27,8 +27,12 @@ public enum NotMasterReply {
     /// Returns whether `reply` says that a node of a cluster ran nothing: it does not own the slot, or cannot serve it now.
     /// Source: https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#redirection-and-resharding
     public static func isOfClusterNode(_ reply: Span<UInt8>) -> Bool {
+        isRedirection(reply) || matches(reply) || isForcedUnblocking(reply) || isStreamGone(reply)
+    }
+
+    /// Does the same for the errors that are about the slot.
+    static func isRedirection(_ reply: Span<UInt8>) -> Bool {
         reply.begins(with: "-MOVED ") || reply.begins(with: "-ASK ") || reply.begins(with: "-TRYAGAIN ") || reply.begins(with: "-CLUSTERDOWN ")
-            || matches(reply) || isForcedUnblocking(reply) || isStreamGone(reply)
     }
 
     /// Returns whether `reply` ended a blocked XREADGROUP because its stream was deleted, which it also is when it moves to another node.

@@ -265,8 +265,6 @@ public struct SharedLinkSession: ~Copyable {
             case .incomplete: return unfinishedTransaction(bytes, from: offset, result: number == replyCount ? start : nil)
             case .reply(let marker, let end):
                 if marker == UInt8(ascii: ">") { return .failed("a message within a transaction") }
-                if marker == UInt8(ascii: "-") { tally.countError(.multi) }
-                if marker == UInt8(ascii: "-"), let owner = ledger.next { observer?.sawError(bytes.extracting(start..<end), for: owner) }
                 outcome.add(bytes.extracting(start..<end))
                 start = end
             }
@@ -274,6 +272,10 @@ public struct SharedLinkSession: ~Copyable {
         // Everything that other clients have sent since would belong to it.
         guard outcome.isOver else { return .failed("a transaction that EXEC did not end") }
         switch outcome.refusal {
+        case .denied where trust().isClusterNode, .redirected where trust().isClusterNode:
+            guard let (owner, request) = ledger.takeFirst() else { break }
+            hasSurplus = ledger.isEmpty
+            return .refused(owner, request: request, error: [UInt8](bytes.extracting(offset..<start)), next: start)
         case .denied(let isReadOnly) where trust().believesDenials:
             guard let (owner, request) = ledger.takeFirst() else { break }
             var disowned = DisownedRequests(endsWaits: trust().endsWaits, expectsFence: trust().expectsFence)
@@ -284,11 +286,24 @@ public struct SharedLinkSession: ~Copyable {
             guard let (owner, request) = ledger.takeFirst() else { break }
             hasSurplus = ledger.isEmpty
             return .lacksReplicas(owner, request: request, next: start)
-        case .denied, .lacksReplicas, nil: break
+        case .denied, .lacksReplicas, .redirected, nil: break
         }
+        if outcome.hasError { reportErrors(ofTransaction: bytes.extracting(offset..<start), trust()) }
         _ = ledger.completeFirst()
         hasSurplus = ledger.isEmpty
         return .replies(count: 1, end: start, next: start)
+    }
+
+    @inline(never) private func reportErrors(ofTransaction replies: Span<UInt8>, _ trust: Trust) {
+        var framer: ReplyFramer = ReplyFramer(nestingDepthMax: nestingDepthMax)
+        var start: Int = 0
+        while start < replies.count, let owner = ledger.next, case .reply(let marker, let end) = framer.advance(replies, from: start) {
+            defer { start = end }
+            guard marker == UInt8(ascii: "-") else { continue }
+            tally.countError(.multi)
+            trust.clientTally?.countError(.multi)
+            observer?.sawError(replies.extracting(start..<end), for: owner)
+        }
     }
 
     /// Holds the replies to a transaction back, or passes them on if the result is large: then it has run.

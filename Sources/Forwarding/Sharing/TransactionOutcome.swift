@@ -9,12 +9,15 @@ struct TransactionOutcome: Sendable {
     enum Refusal: Sendable {
         case denied(isReadOnly: Bool)
         case lacksReplicas
+        /// A node of a cluster does not serve its slot now.
+        case redirected
     }
 
     private var replyCount = 0
     private var firstRefusal: Refusal?
     private var isOpened = false
     private var hasOnlyErrors = true
+    private(set) var hasError = false
     private var endsInError = false
     /// Whether the server has ended the transaction, so that the next command on the link runs on its own.
     private(set) var isOver = false
@@ -42,19 +45,21 @@ struct TransactionOutcome: Sendable {
             isOver = reply[0] == UInt8(ascii: "*") || reply[0] == UInt8(ascii: "_")
             return
         }
-        isOver = Self.ends.contains { reply.begins(with: $0) }
+        hasError = true
+        isOver = Self.ends.contains { reply.begins(with: $0) } || NotMasterReply.isRedirection(reply)
         guard firstRefusal == nil else { return }
         var error = [UInt8](reply)
         if reply.begins(with: Self.refusedExec) { error.removeSubrange(1..<Self.refusedExec.utf8CodeUnitCount) }
         if NotMasterReply.matches(error.span) { firstRefusal = .denied(isReadOnly: NotMasterReply.isReadOnly(error.span)) }
         if NotMasterReply.wantsReplicas(error.span) { firstRefusal = .lacksReplicas }
+        if NotMasterReply.isRedirection(error.span) { firstRefusal = .redirected }
     }
 
     /// What stands before the reason if EXEC itself is refused.
     private static let refusedExec: StaticString = "-EXECABORT Transaction discarded because of: "
 
     /// Errors of EXEC with which a transaction is over: the second is the answer if MULTI was refused, the third one of Redis 5.
-    private static let ends: [StaticString] = ["-EXECABORT ", "-ERR EXEC without MULTI", "-ERR Transaction contains write commands"]
+    private static let ends: [StaticString] = ["-EXECABORT ", "-ERR EXEC without MULTI", "-ERR Transaction contains write commands", "-CROSSSLOT "]
 
     /// The refusal, once all replies were added; nil if there was none, or a part may have run. If MULTI itself was refused, the commands
     /// after it were no transaction.

@@ -5,6 +5,8 @@
 public final class TransactionTrust {
     /// See ``SessionState/identity``.
     private var identities: [Int] = []
+    /// The users for whom the proxy has tried a transaction of its own.
+    private var tried: Set<Int> = []
     /// With more users, the one that has been trusted longest starts again.
     private static let identitiesMax = 64
     /// Whether the pool's links can carry the transactions of several clients at all.
@@ -24,6 +26,9 @@ public final class TransactionTrust {
         identities.append(identity)
     }
 
+    /// Returns true if the proxy should try a transaction as this user. A refusal shows in the server's ACL LOG, so it tries only once.
+    public func beginsTrial(as identity: Int) -> Bool { isPossible && tried.count < Self.identitiesMax && tried.insert(identity).inserted }
+
     /// Trusts nobody, because the server is another one, or may have changed its rules.
-    public func forget() { (identities, discards) = ([], false) }
+    public func forget() { (identities, tried, discards) = ([], [], false) }
 }

@@ -198,6 +198,7 @@ final class OwnLink: UpstreamLinkOwner {
         client.noteActivity()
         outdateCopies()
         client.pool.timeScripts(bytes, completing: 1, for: client.owner)
+        client.slowPath?.pops.ownReplyBegan(bytes, at: pool, now: context.loop.nowMilliseconds)
         let reader = OwnReplyReader(self, link, to: socket)
         reader.noteIfLate(since: exchange(&receivedAt, with: context.loop.nowMilliseconds))
         if let restoring = replies.restoration {

@@ -20,6 +20,15 @@ public struct RunPlan {
             case .script: 1
             }
         }
+
+        /// Whether a server runs all of it or nothing, and refuses it only in its own words.
+        public var isOneRequest: Bool {
+            switch self {
+            case .commands(let count): count == 1
+            case .transaction: true
+            case .script: false
+            }
+        }
     }
 
     /// How many of the commands a replica may answer.

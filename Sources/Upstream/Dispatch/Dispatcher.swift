@@ -207,7 +207,7 @@ public struct Dispatcher {
         guard client.inFlight > 0 ? link != nil : group.context.routers[client.owner]?.state.isEmpty != false else { return nil }
         let (map, run) = (group.map, pool.context.run)
         // A node of a Redis Cluster may refuse one request and run the next, which would then overtake it.
-        let keepsOrder = map.isRouted || unit == .commands(1) && client.inFlight == 0 && !hasMore
+        let keepsOrder = map.isRouted || unit.isOneRequest && client.inFlight == 0 && !hasMore
         let awaitsWrite = client.inFlight > 0 && flags[.awaitsWrite]
         guard keepsOrder, let plan = RunPlan(requests, run, unit, map), plan.isVerbatim,
             let server = group.server(for: requests, plan, unit, onlyReads: reads == unit.count, awaitsWrite: awaitsWrite, client),

@@ -44,6 +44,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     private var translations = TranslatedReplies()
     /// Nil unless a large request is unanswered.
     private var slices: RequestSlices?
+    private var abandonedPops: AbandonedPops?
     /// Writes that make remembered replies outdated.
     var writes = WritesOnTheWay()
 
@@ -311,6 +312,35 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         link?.sendWait(request, about: client)
     }
 
+    /// Sends a ``PopTrial``, which counts as one request. Returns false if this link takes none, or not yet. The link must be ready.
+    public func submit(trial: [UInt8], for owner: RequestLedger.Owner) -> Bool {
+        // A write that waits for replicas cannot be cancelled for one client.
+        guard role.isShared, !confirmsWrites, !pool.isCutOff, link?.confirmed == nil else { return false }
+        guard pool.transactions.includes(state.identity) else {
+            TransactionTrial.begin(as: state, at: pool)
+            return false
+        }
+        trial.withUnsafeBytes { bytes in
+            willSend(bytes, count: 1)
+            session.ledger.append(owner, transaction: bytes, replyCount: PopTrial.commandCount, at: loop.nowMilliseconds)
+            link?.send(bytes)
+        }
+        assertInvariants()
+        return true
+    }
+
+    /// Takes over the trial of a client that is leaving; see ``AbandonedPops``.
+    public func abandon(_ pop: [UInt8], of owner: RequestLedger.Owner, lateAt: Int) {
+        abandonedPops = abandonedPops ?? AbandonedPops()
+        abandonedPops?.add(pop, of: owner, lateAt: lateAt)
+    }
+
+    @inline(never) private func putJobsBack(after replies: UnsafeRawBufferPointer, isLast: Bool, for owner: RequestLedger.Owner) {
+        guard let pushes = abandonedPops?.received(replies, isLast: isLast, for: owner, now: loop.nowMilliseconds) else { return }
+        abandonedPops = nil
+        for push in pushes where !isGone { submit(push, written: push, for: .nobody) }
+    }
+
     /// See ``UpstreamLink/ask(for:)``. The link must be dedicated.
     public func ask(for ends: StreamEnds) { link?.ask(for: ends) }
 
@@ -453,6 +483,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         } else if separatesRefusals, case .together = taking {
             taking = .singly
         }
+        let owner = session.ledger.next
         switch session.read(span, from: start, taking, trust: trust(for: user)) {
         case .replies(let count, let end, let next):
             let replies = UnsafeRawBufferPointer(rebasing: bytes[start..<end])
@@ -462,6 +493,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
                 if count > 0 { noteAnswered(count) }
                 if end > start { user?.received(replies, completing: count, from: self) }
             }
+            if abandonedPops != nil, let owner { putJobsBack(after: replies, isLast: count > 0, for: owner) }
             if end == next, session.partialBytes > pool.settings.client.largeReplyBytes { noteLargeReply(user) }
             return next
         case let event: return handle(event, on: link, byteCount: bytes.count)

@@ -162,6 +162,7 @@ public final class UpstreamPool {
 
     /// See ``ServerPace/graceMilliseconds``.
     public var graceMilliseconds: Int { pace.graceMilliseconds }
+    public var usualReplyMilliseconds: Int { pace.usualReplyMilliseconds }
 
     /// What becomes of requests that have lost their link, or find none.
     public var recovery: RecoveryPolicy {
