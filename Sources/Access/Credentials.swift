@@ -10,6 +10,7 @@ public struct Credentials: Sendable, Equatable {
     public let password: Secret
     /// Further valid passwords.
     private let more: [Secret]
+    private let moreTable: SecretTable
 
     /// Whether clients know them from a document of Kubernetes. Then `default` may stand for the user, and a wrong password is refused in
     /// the words that are documented there.
@@ -31,6 +32,7 @@ public struct Credentials: Sendable, Equatable {
         self.user = user
         self.password = password
         self.more = more
+        moreTable = SecretTable(more)
         userBytes = user.map { Array($0.utf8) } ?? []
     }
 
@@ -46,15 +48,18 @@ public struct Credentials: Sendable, Equatable {
         return isPasswordRight && isUserRight
     }
 
-    /// Returns whether `candidate` is one of the passwords. All are compared, so the time taken does not reveal which one
-    /// matched.
+    /// Returns whether `candidate` is one of the passwords. The time taken reveals nothing about them.
     ///
     /// A line break at its end does not count: clients that take the password from a Secret of Kubernetes often have one.
     public func matches(_ candidate: Span<UInt8>) -> Bool {
-        let isRight = more.reduce(password.matches(candidate)) { $1.matches(candidate) || $0 }
+        let isRight = password.matches(candidate) || !moreTable.places(of: candidate).isEmpty
         guard candidate.count > 1, candidate[candidate.count - 1] == ASCII.lineFeed else { return isRight }
         let line = candidate.extracting(0..<(candidate.count - 1))
-        return more.reduce(password.matches(line) || isRight) { $1.matches(line) || $0 }
+        return isRight || password.matches(line) || !moreTable.places(of: line).isEmpty
+    }
+
+    public static func == (left: Credentials, right: Credentials) -> Bool {
+        left.user == right.user && left.passwords == right.passwords && left.isDocumented == right.isDocumented
     }
 
     private func isDefault(_ name: Span<UInt8>) -> Bool {

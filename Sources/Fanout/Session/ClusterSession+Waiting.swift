@@ -19,7 +19,7 @@ extension ClusterSession {
         if request.since == 0 { request.since = now }
         waitingBytes += request.request.count
         let index = waiting.lastIndex { ($0.place, $0.part) <= (request.place, request.part) }
-        waiting.insert(request, at: index.map { $0 + 1 } ?? 0)
+        waiting.insert(request, at: index.map { $0 + 1 } ?? waiting.startIndex)
         waitingSlots.add(request)
         countWaiting()
     }
@@ -68,7 +68,7 @@ extension ClusterSession {
         guard !waiting.isEmpty else { return flush() }
         let awaitsOthers = links.awaitsSlowReader || links.awaitsCopies
         let bytes: Int = waitingBytes
-        var all: [WaitingRequest] = exchange(&waiting, with: [])
+        var all: ArraySlice<WaitingRequest> = exchange(&waiting, with: [])
         waitingBytes = bytes
         var blocked: WaitingSlots = WaitingSlots()
         // The time for finding a master does not run for a request that waits for replies, nor for those behind a part of a transaction.
@@ -76,9 +76,11 @@ extension ClusterSession {
         var refused: Set<Int> = []
         for index in all.indices {
             var request: WaitingRequest = all[index]
-            if request.place > lonePlace, isAloneInFlight, refused.isEmpty, waiting.last?.place ?? -1 <= request.place {
+            let followsLoneRequest: Bool = request.place > lonePlace && isAloneInFlight || waiting.last.map(awaitsTurnAlone) == true
+            if followsLoneRequest, refused.isEmpty, waiting.last?.place ?? -1 <= request.place {
                 // None of the rest can go, and a pipeline of such commands would look at all of it for each reply.
                 lastExcuse = (request.place..<pending.nextPlace, now)
+                all.removeFirst(max(0, index - all.startIndex - waiting.count))
                 all.replaceSubrange(..<index, with: waiting)
                 waiting = exchange(&all, with: [])
                 waitingSlots.addAll()
@@ -150,8 +152,13 @@ extension ClusterSession {
         if hasFormerPlans || request.precondition?.state == .open || !request.mayAskReplica && awaitsReplicaRead(of: request.slot) { return true }
         if isAloneInFlight && request.place > lonePlace || awaitsChangeOfServer(request) { return true }
         if isProbed(request.slot) || isGuarded(request.slot) { return true }
-        return request.runsAlone && lanes.contains { $0.awaited.all.contains { $0.slot >= 0 } }
+        return request.runsAlone && awaitsReplyOfSlot
     }
+
+    private var awaitsReplyOfSlot: Bool { lanes.contains { $0.awaited.all.contains { $0.slot >= 0 } } }
+
+    /// Returns whether `request` is about all keys, and waits for the replies to earlier ones.
+    private func awaitsTurnAlone(_ request: WaitingRequest) -> Bool { request.isForAll && request.runsAlone && awaitsReplyOfSlot }
 
     /// Whether a request about all keys is in flight.
     var isAloneInFlight: Bool { pending[lonePlace]?.answer?.isComplete == false }

@@ -33,8 +33,8 @@ public final class ClusterSession {
     var pending = PendingRequests()
     /// They are made under the present ``map``, ``sender`` and ``protocolVersion``.
     var plainCopies = PlainCopies()
-    /// Requests that cannot be sent now, in the order of their places.
-    var waiting: [WaitingRequest] = [] {
+    /// Requests that cannot be sent now, in the order of their places. A slice drops its first ones without moving the rest.
+    var waiting: ArraySlice<WaitingRequest> = [] {
         didSet {
             guard waiting.isEmpty else { return }
             waitingBytes = 0

@@ -44,6 +44,7 @@ public final class ClientLibrary: Sendable, Hashable {
 final class ClientLibraries {
     private static let countMax = 256
     private static let greetingBytesMax: Int = 16 << 10
+    private static let greetingCountMax: Int = 64
     private static let greetingNames: [StaticString] = ["AUTH", "HELLO", "SELECT", "CLIENT", "READONLY"]
     private var known: Set<ClientLibrary> = []
     private let unnamed: ClientLibrary = ClientLibrary()
@@ -52,14 +53,17 @@ final class ClientLibraries {
     /// Returns the library of a client that has named none, by its first command after its login and options; nil if `input` lacks that command.
     func unnamed(sending input: Span<UInt8>) -> ClientLibrary? {
         var start: Int = 0
-        while let frame = KeptRequest.frame(in: input.extracting(droppingFirst: start)) {
+        for _ in 0..<Self.greetingCountMax {
+            guard let frame = KeptRequest.frame(in: input.extracting(droppingFirst: start)) else {
+                return input.count - start > Self.greetingBytesMax ? unnamed : nil
+            }
             let request: Span<UInt8> = input.extracting(start..<(start + frame.byteCount))
             // Most other libraries, and people, write the name in small letters.
             guard !request.spells("*1\r\n$4\r\nPING\r\n") else { return redisson }
             guard !frame.isInline, Self.isGreeting(request.extracting(frame.name)) else { return unnamed }
             start += frame.byteCount
         }
-        return input.count - start > Self.greetingBytesMax ? unnamed : nil
+        return unnamed
     }
 
     private static func isGreeting(_ name: Span<UInt8>) -> Bool {
