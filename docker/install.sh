@@ -1,5 +1,5 @@
 #!/bin/sh
-# Puts the program, its manual and its completions below a folder, for `make install`, `make dist` and the Debian package.
+# Puts the program, its manual, its alerts and its completions below a folder, for `make install`, `make dist` and the Debian package.
 #
 #   install.sh PROGRAM FOLDER
 #   install.sh --remove FOLDER
@@ -11,13 +11,14 @@ binary=$2/bin/mastergate
 manual=$2/share/man/man1/mastergate.1
 guides=$2/share/doc/mastergate/manual
 changelog=$2/share/doc/mastergate/CHANGELOG.md
+alerts=$2/share/mastergate/rules.yaml
 bash=$2/share/bash-completion/completions/mastergate
 zsh=$2/share/zsh/${ZSH_FOLDER:-site-functions}/_mastergate
 fish=$2/share/fish/vendor_completions.d/mastergate.fish
 
 if [ "$program" = --remove ]; then
     rm -rf "$guides"
-    exec rm -f "$binary" "$manual" "$changelog" "$bash" "$zsh" "$fish"
+    exec rm -f "$binary" "$manual" "$changelog" "$alerts" "$bash" "$zsh" "$fish"
 fi
 [ -x "$program" ] || { echo "there is no program at $program: run make build" >&2; exit 1; }
 
@@ -36,6 +37,7 @@ sed -i -f "$debian/man.sed" "$made/manual"
 
 install -D -m 0755 "$program" "$binary"
 install -D -m 0644 "$made/manual" "$manual"
+install -D -m 0644 "$(dirname "$0")/../k8s/monitoring/rules.yaml" "$alerts"
 install -D -m 0644 "$made/bash" "$bash"
 install -D -m 0644 "$made/zsh" "$zsh"
 install -D -m 0644 "$made/fish" "$fish"

@@ -149,3 +149,20 @@ tests:
           - {labels: '{alertname="RedisReplicaNotInStep", namespace="shop"}', value: 1}
           - {labels: '{alertname="RedisMemoryFull", namespace="shop"}', value: 1}
           - {labels: '{alertname="RedisNotSaved", namespace="shop"}', value: 1}
+
+  - name: a certificate that ends within a week, one that is renewed every two hours, and one of those whose renewal has stopped
+    interval: 1m
+    input_series:
+      - {series: 'mastergate_certificate_remaining_seconds{job="long", front="http"}', values: 86400-60x400}
+      - {series: 'mastergate_certificate_remaining_seconds{job="short", front="http"}', values: 10800-60x119 10800-60x119 10800-60x119}
+      - {series: 'mastergate_certificate_remaining_seconds{job="stuck", front="redis"}', values: 10800-60x119 10800-60x239}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 280m
+        exp_samples:
+          - {labels: '{alertname="MastergateCertificateEnds", job="long"}', value: 1}
+          - {labels: '{alertname="MastergateCertificateEnds", job="stuck"}', value: 1}
+      - expr: count(ALERTS{severity="page"}) by (alertname, job)
+        eval_time: 310m
+        exp_samples:
+          - {labels: '{alertname="MastergateCertificateExpired", job="stuck"}', value: 1}

@@ -407,6 +407,12 @@ def broken_settings(config_map, folder, program):
         yield result.stdout
 
 
+def test_object_of_the_alerts_has_the_plain_rules():
+    check('promtool check rules', ['promtool', 'check', 'rules', os.path.join(ROOT, 'k8s/monitoring/rules.yaml')])
+    with open(os.path.join(ROOT, 'k8s/monitoring/alerts.yaml')) as file:
+        assert file.read() == subprocess.check_output(os.path.join(ROOT, 'Tests/Tools/prometheus-rule.sh'), text=True)
+
+
 def test_alerts(tmp_path):
     # alert-tests.yaml names each file of rules by its folder.
     for path in files_of('k8s/**/*alert*.yaml'):

@@ -1,6 +1,4 @@
-# What wakes somebody, and what is to be looked at in the morning. An installation is a `job` in a `namespace`: every sum keeps both.
-# `make check-deploy` runs Tests/Deployment/alert-tests.yaml on the groups in `spec`, and a test holds that every metric named here and in the
-# dashboard exists.
+# Written from rules.yaml by Tests/Tools/prometheus-rule.sh; change that file, not this.
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
@@ -9,11 +7,9 @@ spec:
   groups:
     - name: mastergate-pages
       rules:
-        # `up` finds instances that have never answered, but only by the name of their Service. The metrics of the last day find an
-        # installation of any name, also when its targets are gone.
         - alert: MastergateDown
           expr: >-
-            max(up{job=~".*mastergate.*-admin(-replicas)?"}) by (namespace, job) == 0
+            max(up{job=~"mastergate|.*mastergate.*-admin(-replicas)?"}) by (namespace, job) == 0
             or (max(max_over_time(mastergate_ready[1d])) by (namespace, job) unless max(mastergate_ready) by (namespace, job))
           for: 1m
           labels: {severity: page}
@@ -70,8 +66,31 @@ spec:
           annotations:
             summary: "Commands for {{ $labels.name }} fail ({{ $labels.id }})"
             description: "`mastergate status` names the server, the cause and the fix."
+        - alert: MastergateCertificateExpired
+          expr: min(mastergate_certificate_remaining_seconds) by (namespace, job, front) <= 0
+          labels: {severity: page}
+          annotations:
+            summary: "The certificate of {{ $labels.job }} for {{ $labels.front }} has expired"
+            description: No new TLS connection is possible there. Replace its files; Mastergate reads them by itself.
     - name: mastergate-tickets
       rules:
+        - alert: MastergateCertificateEnds
+          expr: >-
+            min(mastergate_certificate_remaining_seconds < 604800 unless (
+              changes(mastergate_certificate_remaining_seconds[7d]) > resets(mastergate_certificate_remaining_seconds[7d])
+              and mastergate_certificate_remaining_seconds > max_over_time(mastergate_certificate_remaining_seconds[7d]) / 4
+            )) by (namespace, job, front)
+          for: 5m
+          labels: {severity: ticket}
+          annotations:
+            summary: "The certificate of {{ $labels.job }} for {{ $labels.front }} expires in {{ $value | humanizeDuration }}"
+            description: Replace its files; Mastergate reads them by itself.
+        - alert: MastergateSurplusReplies
+          expr: sum(increase(mastergate_surplus_replies_total[10m])) by (namespace, job) > 0
+          labels: {severity: ticket}
+          annotations:
+            summary: Redis has answered a request twice
+            description: The log says whether other clients shared that connection.
         - alert: MastergateAtRisk
           expr: >-
             max(mastergate_findings{severity="warning", id!~"no-quorum|no-replica|sentinel-down|sentinel-disagrees|writes-unprotected"})
@@ -100,7 +119,6 @@ spec:
           annotations:
             summary: "{{ $labels.name }} has another master"
             description: The status page and the log tell its story, event by event.
-        # By kube-state-metrics, where the component backup is used.
         - alert: RedisBackupMissing
           expr: time() - max(kube_cronjob_status_last_successful_time{cronjob=~".*backup"}) by (namespace, cronjob) > 129600
           labels: {severity: ticket}
