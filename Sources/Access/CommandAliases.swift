@@ -2,7 +2,8 @@
 enum CommandAliases {
     private static let pairs: [(String, String)] = [
         ("replicaof", "slaveof"), ("cluster|replicas", "cluster|slaves"), ("psync", "sync"), ("getrange", "substr"), ("hset", "hmset"),
-        ("restore", "restore-asking"), ("json.del", "json.forget"),
+        ("restore", "restore-asking"), ("json.del", "json.forget"), ("slowlog", "commandlog"), ("slowlog|get", "commandlog|get"),
+        ("slowlog|len", "commandlog|len"), ("slowlog|reset", "commandlog|reset"),
     ]
 
     /// Returns the other names of `commands`.

@@ -14,7 +14,8 @@
 
 // An encrypted key is an error: nobody sits there to type its passphrase.
 static inline int mg_ssl_no_passphrase(char *buffer, int size, int writing, void *context) {
-    (void)buffer, (void)size, (void)writing, (void)context;
+    (void)buffer, (void)size, (void)writing;
+    if (context) *(int *)context = 1;
     return -1;
 }
 
@@ -24,6 +25,17 @@ static inline void mg_ssl_prepare(SSL_CTX *context) {
     SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
     SSL_CTX_set_read_ahead(context, 1);
     SSL_CTX_set_default_passwd_cb(context, mg_ssl_no_passphrase);
+}
+
+// Takes a FIN without a closure alert for the end of the input.
+static inline void mg_ssl_allow_bare_end(SSL_CTX *context) { SSL_CTX_set_options(context, SSL_OP_IGNORE_UNEXPECTED_EOF); }
+
+// Loads a private key, and sets `is_encrypted` if that needs a passphrase.
+static inline int mg_ssl_use_key(SSL_CTX *context, const char *file, int *is_encrypted) {
+    SSL_CTX_set_default_passwd_cb_userdata(context, is_encrypted);
+    int result = SSL_CTX_use_PrivateKey_file(context, file, SSL_FILETYPE_PEM);
+    SSL_CTX_set_default_passwd_cb_userdata(context, NULL);
+    return result;
 }
 
 // From which version on, and with which ciphers; an empty list leaves OpenSSL's own. What a list names that OpenSSL does not know
@@ -107,6 +119,7 @@ static inline void mg_md5(const void *data, size_t length, unsigned char *digest
         for (int byte = 0; byte < 4; byte++) digest[4 * word + byte] = (unsigned char)(words[word] >> (8 * byte));
     }
 }
+static inline void mg_sha256(const void *data, size_t length, unsigned char *digest) { SHA256(data, length, digest); }
 static inline void mg_sha1(const void *data, size_t length, unsigned char *digest) { SHA1(data, length, digest); }
 #pragma GCC diagnostic pop
 

@@ -2,45 +2,57 @@ import Bytes
 import Forwarding
 import RESP
 
-/// How long the reply to a read of a hash stays true. Its fields can expire on their own, and a server reports that only once it has swept them.
+/// How long the reply to a read of a hash or a set stays true. Fields and members can expire on their own, and a server reports that only once
+/// it has swept them.
 ///
 /// Source: https://redis.io/docs/latest/commands/hpttl/
-public enum FieldExpiry {
-    public enum Verdict: Equatable {
-        /// The reply shows no field.
-        case unaffected
-        /// The reply does not name its fields.
-        case unknown
-        /// This request tells.
-        case ask([UInt8])
+public struct FieldExpiry {
+    /// What the server must be asked about a reply.
+    public struct Question: Equatable {
+        public let request: [UInt8]
+        /// False if the reply does not name its fields. The answer then shows only whether the server lets any expire.
+        public let namesFields: Bool
     }
 
-    /// No earlier server has such fields.
-    public static let firstVersion = ServerVersion(7, 4)
+    private static let setReads: [StaticString] = ["SMEMBERS", "SISMEMBER", "SMISMEMBER"]
 
-    /// Returns whether `request`, a read that the cache may answer, is about a hash.
-    public static func concerns(_ request: Span<UInt8>) -> Bool {
-        var reader = ReplyReader()
-        guard case .array? = reader.next(in: request), case .bulkString(let name)? = reader.next(in: request) else { return false }
-        return ASCII.lowercased(request[name.lowerBound]) == UInt8(ascii: "h")
+    private let request: [UInt8]
+    private let isOfSet: Bool
+
+    /// Returns nil unless `request`, a read that the cache may answer, is about the fields of a hash or the members of a set.
+    public init?(_ request: Span<UInt8>) {
+        var reader: ReplyReader = ReplyReader()
+        guard case .array? = reader.next(in: request), let name = reader.nextBulkString(in: request) else { return nil }
+        isOfSet = Self.setReads.contains { ASCII.equalsIgnoringCase(request.extracting(name), $0) }
+        guard isOfSet || ASCII.lowercased(request[name.lowerBound]) == UInt8(ascii: "h") else { return nil }
+        self.request = [UInt8](request)
     }
 
-    public static func verdict(on request: [UInt8], reply: [UInt8]) -> Verdict {
-        let arguments = RequestArguments.all(of: request.span)
-        var reader = ReplyReader()
-        guard arguments.count > 1, let value = ReplyValue(reply.span, reader: &reader) else { return .unknown }
-        let values = value.elements ?? [value]
-        let names = values.compactMap { if case .bulkString(let name) = $0 { name } else { nil } }
+    /// The command that tells. A server without it lets nothing of this kind expire.
+    public var command: String { isOfSet ? "SPTTL" : "HPTTL" }
+
+    /// Returns nil if `reply` shows no field.
+    public func question(about reply: [UInt8]) -> Question? {
+        let request: [UInt8] = request
+        let arguments: [[UInt8]] = RequestArguments.all(of: request.span)
+        var reader: ReplyReader = ReplyReader()
+        guard let value = ReplyValue(reply.span, reader: &reader) else { return question(about: [[]], of: arguments[1], namesFields: false) }
+        let values: [ReplyValue] = value.elements ?? [value]
+        let names: [[UInt8]] = values.compactMap { if case .bulkString(let name) = $0 { name } else { nil } }
         let fields: [[UInt8]]
         switch String(decoding: arguments[0], as: UTF8.self).uppercased() {
         case "HGETALL": fields = stride(from: 0, to: names.count, by: 2).map { names[$0] }
-        case "HKEYS": fields = names
-        case "HVALS": return names.isEmpty ? .unaffected : .unknown
+        case "HKEYS", "SMEMBERS": fields = names
+        case "HVALS": return names.isEmpty ? nil : question(about: [[]], of: arguments[1], namesFields: false)
         // HLEN names no field. The server itself counts one until it is swept.
         default: fields = zip(arguments.dropFirst(2), values).filter { $1 != .null && $1 != .integer(0) }.map(\.0)
         }
-        guard !fields.isEmpty else { return .unaffected }
-        return .ask(OwnCommand.encode("HPTTL", [arguments[1], Array("FIELDS".utf8), Array("\(fields.count)".utf8)] + fields))
+        return fields.isEmpty ? nil : question(about: fields, of: arguments[1], namesFields: true)
+    }
+
+    private func question(about fields: [[UInt8]], of key: [UInt8], namesFields: Bool) -> Question {
+        let head: [[UInt8]] = [key, Array((isOfSet ? "MEMBERS" : "FIELDS").utf8), Array("\(fields.count)".utf8)]
+        return Question(request: OwnCommand.encode(command, head + fields), namesFields: namesFields)
     }
 
     /// Returns the earlier of the key's expiry and those in `answer`; nil if a field has expired since the read.

@@ -7,7 +7,8 @@ import RESP
 public struct UnreportedChanges {
     /// Redis 6 counts all subcommands of ACL as one. A reset of the counts could hide the others.
     private static let names: [StaticString] = [
-        "cmdstat_swapdb:", "cmdstat_acl|setuser:", "cmdstat_acl|deluser:", "cmdstat_acl|load:", "cmdstat_acl:", "cmdstat_config|resetstat:",
+        "cmdstat_swapdb:", "cmdstat_acl|setuser:", "cmdstat_acl|deluser:", "cmdstat_acl|load:", "cmdstat_acl|setrole:", "cmdstat_acl:",
+        "cmdstat_config|resetstat:",
     ]
 
     /// A server that has refused is asked again after so many signs of life.

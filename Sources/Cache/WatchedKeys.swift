@@ -15,7 +15,7 @@ public final class WatchedKeys: Sendable {
     /// For each place in the table of commands.
     private static let allEffects: [Effect] = {
         // A script may write to other keys than those that it was called with. The others may take a user's right to a key away.
-        let unbounded: Set = ["eval", "evalsha", "fcall", "debug", "acl|setuser", "acl|deluser", "acl|load", "config|set"]
+        let unbounded: Set = ["eval", "evalsha", "fcall", "debug", "acl|setuser", "acl|deluser", "acl|load", "acl|setrole", "config|set"]
         var effects = [Effect](repeating: .none, count: CommandTable.standard.placeCount)
         CommandTable.standard.forEachRow { name, place in
             let traits = CommandTable.standard[place]

@@ -69,6 +69,12 @@ package struct TLSContexts: Sendable {
     /// The contexts for connections to the pool `name`.
     package subscript(pool name: String) -> UpstreamTLSContexts { pools[name] ?? UpstreamTLSContexts() }
 
+    /// Seconds until the first of the certificates expires that are shown to Redis, and to the sentinels.
+    package var clientCertificatesLeft: [(peer: String, seconds: Int)] {
+        let peers: [(String, [TLSClientContext?])] = [("redis", pools.values.map(\.redis)), ("sentinel", pools.values.map(\.sentinel))]
+        return peers.compactMap { peer, contexts in contexts.compactMap { $0?.certificateSecondsLeft }.min().map { (peer, $0) } }
+    }
+
     /// Returns the TLS settings for each group of pools that shares them. Pools that are not described under `pools` form one group.
     private static func upstreamLegs(_ settings: Settings) -> [(
         name: String, redis: Settings.UpstreamTLS?, sentinel: Settings.UpstreamTLS?, pools: [String]

@@ -1,6 +1,8 @@
 import Access
 import Diagnosis
+import EventLoop
 import RESP
+import Servers
 import Watch
 
 /// Asks a server for what seldom changes: its configuration, and the rights of Mastergate's users.
@@ -48,7 +50,8 @@ final class ServerAudit {
         ask(["CONFIG", "GET", parameter]) { audit, reply in
             guard let fields = reply.fields else { return }
             for (name, value) in fields {
-                audit.configuration[name] = Self.passwords.contains(parameter) && !value.isEmpty ? "\(value.hashValue)" : value
+                audit.configuration[name] =
+                    Self.passwords.contains(parameter) && !value.isEmpty ? UserLogin.trace(ofHash: "#" + Digests.sha256(value)) : value
             }
             for other in others { audit.ask(for: other) }
         }

@@ -65,7 +65,9 @@ package struct ContactFault: Sendable, CustomStringConvertible {
     }
 
     private var noun: String { contact.peer == .sentinel ? "sentinel" : "server" }
-    private var step: ContactStep? { contact.isUnproven ? ContactStep(stoppedBy: kind, of: contact.peer, speaksTLS: contact.speaksTLS) : nil }
+    private var step: ContactStep? {
+        contact.isUnproven && !failure.followsPong ? ContactStep(stoppedBy: kind, of: contact.peer, speaksTLS: contact.speaksTLS) : nil
+    }
 
     private func explanation(of who: String) -> Explanation? {
         explainReach(of: who) ?? explainTLS(of: who) ?? explainLogin(at: who) ?? explainReply(of: who)
@@ -91,6 +93,11 @@ package struct ContactFault: Sendable, CustomStringConvertible {
             return Explanation(problem: "\(who) does not answer", hint: hint, steps: [plainPort] + rest.steps)
         case .timedOut where contact.isUnproven:
             return explanation("\(who) does not answer", "see \(addresses)", "Check the host and the port in \(addresses), and the firewall.")
+        case .closed where failure.followsPong:
+            return Explanation(
+                problem: "\(who) answers PING, but closes the connection at ROLE or INFO, as twemproxy does",
+                hint: "name the Redis servers behind it in \(addresses)",
+                steps: ["Name the Redis servers themselves in \(addresses). Mastergate must ask them for their roles."])
         case .ownPort:
             let hint: String =
                 contact.isAddressTrusted

@@ -132,16 +132,27 @@ struct SuccessionRules {
 
     private func checkReplicationPassword(of server: ServerEvidence, among servers: [ServerEvidence]) {
         guard let shown = server.configuration["masterauth"] else { return }
-        let others = servers.filter { $0.address != server.address }
-        let required = others.compactMap { $0.configuration["requirepass"] }.filter { !$0.isEmpty }
-        let working = others.filter(\.follows).compactMap { $0.configuration["masterauth"] }.filter { !$0.isEmpty }
-        let isMissing = shown.isEmpty && !(required + working).isEmpty
-        // A user can have passwords besides requirepass, so one that is seen to work counts as right.
-        let isWrong = server.configuration["masteruser"] == "" && !required.isEmpty && !(required + working).contains(shown) && !server.follows
-        guard isMissing || isWrong else { return }
+        let others: [ServerEvidence] = servers.filter { $0.address != server.address }
+        guard Self.isRefused(shown, of: server, by: others) else { return }
+        let sentinels: Fix.Step = .run(
+            "SENTINEL SET \(pool.settings.masterName) auth-pass PASSWORD",
+            after: "If the password was changed, the sentinels need it too, which cannot be checked. At each sentinel, run")
+        let mayAffectSentinels: Bool = !shown.isEmpty && pool.settings.source == .sentinels
         list.add(
             .masterauth, .warning, at: server.address,
-            "\(server.address) has \(isMissing ? "no" : "a wrong") masterauth, so it cannot follow a new master",
-            fix: [.runThere("CONFIG SET masterauth PASSWORD"), .keepSetting])
+            "\(server.address) has \(shown.isEmpty ? "no" : "a wrong") masterauth, so it cannot follow a new master",
+            fix: Fix([.runThere("CONFIG SET masterauth PASSWORD"), .keepSetting] + (mayAffectSentinels ? [sentinels] : [])))
+    }
+
+    /// A replica that follows its master proves nothing: its connection outlasts a change of the password.
+    private static func isRefused(_ password: String, of server: ServerEvidence, by others: [ServerEvidence]) -> Bool {
+        let user: String = server.configuration["masteruser"].flatMap { $0.isEmpty ? nil : $0 } ?? "default"
+        let logins: [UserLogin] = others.compactMap { $0.access?.users?[user]?.login }
+        if !password.isEmpty, !logins.isEmpty { return logins.contains { $0.isEnabled && !$0.accepts(trace: password) } }
+        let required: [String] = others.compactMap { $0.configuration["requirepass"] }.filter { !$0.isEmpty }
+        let working: [String] = others.filter(\.follows).compactMap { $0.configuration["masterauth"] }.filter { !$0.isEmpty }
+        guard !password.isEmpty else { return !(required + working).isEmpty }
+        // A user can have passwords besides requirepass, so without ACL LIST one that is seen to work counts as right.
+        return server.configuration["masteruser"] == "" && !required.isEmpty && !(required + working).contains(password) && !server.follows
     }
 }

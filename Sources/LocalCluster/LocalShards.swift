@@ -38,18 +38,21 @@ package final class LocalShards {
         self.options = options
         context = try options.tls.map { try TLSClientContext(authorityFile: $0.authority, identity: $0.identity) }
         folder = try TemporaryFolder(prefix: folderPrefix)
-        for index in 1...((1 + options.replicasPerMaster) * Self.masterCount) { try addNode("node-\(index)") }
+        // The bus is on loopback.
+        let waiver: [String] = try RedisProgram.protectsClusterBus(asking: folder) ? ["cluster-bus-port-protected-mode no"] : []
+        for index in 1...((1 + options.replicasPerMaster) * Self.masterCount) { try addNode("node-\(index)", with: waiver) }
     }
 
     deinit { stop() }
 
-    private func addNode(_ name: String) throws {
+    private func addNode(_ name: String, with more: [String]) throws {
         let (port, busPort) = (try FreePort.next(), try FreePort.next())
         var lines = [
             "bind 127.0.0.1", "dir \(try folder.makeFolder(name))", "save \"\"", "appendonly no", "repl-diskless-sync-delay 0", "maxclients 4000",
             "cluster-enabled yes", "cluster-port \(busPort)", "cluster-node-timeout \(options.nodeTimeoutMilliseconds)",
             "cluster-require-full-coverage \(options.requiresFullCoverage ? "yes" : "no")",
         ]
+        lines += more
         if let tls = options.tls { lines += tls.lines(port: port) + ["tls-cluster yes"] } else { lines.append("port \(port)") }
         if !options.password.isEmpty { lines += ["requirepass \(options.password)", "masterauth \(options.password)"] }
         let file = try folder.write(lines.joined(separator: "\n") + "\n", to: "\(name).conf")

@@ -22,6 +22,15 @@ package enum RedisProgram {
         return link
     }
 
+    /// Returns whether a node of a cluster must be told that its bus may go without TLS, as from Redis 8.12 on.
+    static func protectsClusterBus(asking folder: TemporaryFolder) throws -> Bool {
+        let process: ChildProcess = try ChildProcess([try path(in: folder), "--version"], output: .file("\(folder.path)/version"))
+        guard process.wait(milliseconds: 30_000) else { return false }
+        let words: [Substring] = try folder.read("version").split(separator: " ")
+        let numbers: [Int] = words.first { $0.hasPrefix("v=") }?.dropFirst(2).split(separator: ".").compactMap { Int($0) } ?? []
+        return words.first == "Redis" && !numbers.lexicographicallyPrecedes([8, 12])
+    }
+
     private static var chosenName: String? { getenv("REDIS_SERVER").map { String(cString: $0) } }
 
     private static var disguisedPath: String? {

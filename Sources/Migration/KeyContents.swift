@@ -9,8 +9,9 @@ package struct KeyContents: Sendable {
     private var expiry: [KeyCommand] = []
     /// Restore a stream's statistics. Servers keep those in different ways, so they are not compared.
     private var statistics: [KeyCommand] = []
-    /// The fields of a hash.
+    /// The fields of a hash, or the members of a set.
     package private(set) var fields: [[UInt8]] = []
+    private var isSet: Bool = false
     /// When the key or a field first expires, in milliseconds since 1970.
     package private(set) var firstExpiry = Int.max
     /// The name of a type whose value cannot be read; only that and the expiry are known then.
@@ -31,7 +32,10 @@ package struct KeyContents: Sendable {
         switch type {
         case .string: add("SET", value == .null ? [] : [value.argument])
         case .list: add("RPUSH", value.items.map(\.argument))
-        case .set: add("SADD", value.items.map(\.argument).sorted { $0.lexicographicallyPrecedes($1) })
+        case .set:
+            isSet = true
+            fields = value.items.map(\.argument).sorted { $0.lexicographicallyPrecedes($1) }
+            add("SADD", fields)
         case .zset: add("ZADD", value.pairs.flatMap { [Self.score($0.value), $0.name.argument] })
         case .hash:
             let pairs = value.pairs.sorted { $0.name.argument.lexicographicallyPrecedes($1.name.argument) }
@@ -52,16 +56,26 @@ package struct KeyContents: Sendable {
         commands == other.commands && expiry == other.expiry && unreadableType == other.unreadableType
     }
 
-    package var fieldExpiryQuery: KeyCommand { KeyCommand("HPEXPIRETIME", bytes: Self.words("FIELDS", "\(fields.count)") + fields) }
+    private var expiryWords: (query: String, setting: String, removal: String, list: String) {
+        isSet ? ("SPEXPIRETIME", "SPEXPIREAT", "SREM", "MEMBERS") : ("HPEXPIRETIME", "HPEXPIREAT", "HDEL", "FIELDS")
+    }
 
-    /// Takes the reply to ``fieldExpiryQuery``.
-    package mutating func addFieldExpiries(_ reply: ReplyValue) {
-        for (field, item) in zip(fields, reply.items) {
+    /// In parts, because Redis 6 takes no more than a million arguments.
+    package var fieldExpiryQueries: [KeyCommand] {
+        stride(from: 0, to: fields.count, by: Self.argumentsMax).map { start in
+            let part: ArraySlice<[UInt8]> = fields[start...].prefix(Self.argumentsMax)
+            return KeyCommand(expiryWords.query, bytes: Self.words(expiryWords.list, "\(part.count)") + part)
+        }
+    }
+
+    /// Takes the replies to ``fieldExpiryQueries``.
+    package mutating func addFieldExpiries(_ replies: some Sequence<ReplyValue>) {
+        for (field, item) in zip(fields, replies.prefix { $0.errorText == nil }.flatMap(\.items)) {
             guard let time = item.wholeNumber, time != -1 else { continue }
             // A negative time says that the field has expired since it was read.
             firstExpiry = min(firstExpiry, time)
-            commands.append(
-                time < 0 ? KeyCommand("HDEL", bytes: [field]) : KeyCommand("HPEXPIREAT", bytes: Self.words("\(time)", "FIELDS", "1") + [field]))
+            let setting: KeyCommand = KeyCommand(expiryWords.setting, bytes: Self.words("\(time)", expiryWords.list, "1") + [field])
+            commands.append(time < 0 ? KeyCommand(expiryWords.removal, bytes: [field]) : setting)
         }
     }
 

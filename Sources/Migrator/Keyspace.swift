@@ -86,10 +86,12 @@ extension Keyspace {
             guard let type = KeyType(rawValue: types[index]) else { return KeyContents(unreadableType: types[index], expiry: expiry) }
             return values[index].errorText == nil ? KeyContents(type, value: values[index], expiry: expiry) : KeyContents()
         }
-        let hashes = keys.indices.filter { !contents[$0].fields.isEmpty }
-        let queries = hashes.map { (contents[$0].fieldExpiryQuery, keys[$0]) }
-        let times = try require(queries, in: database, tolerating: ["WRONGTYPE", "ERR unknown command"])
-        for (index, reply) in zip(hashes, times) { contents[index].addFieldExpiries(reply) }
+        let queries: [[KeyRequest]] = zip(contents, keys).map { value, key in value.fieldExpiryQueries.map { ($0, key) } }
+        var times: ArraySlice<ReplyValue> = try require(Array(queries.joined()), in: database, tolerating: ["WRONGTYPE", "ERR unknown command"])[...]
+        for index in keys.indices {
+            contents[index].addFieldExpiries(times.prefix(queries[index].count))
+            times = times.dropFirst(queries[index].count)
+        }
         return contents
     }
 }

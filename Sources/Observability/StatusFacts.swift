@@ -68,6 +68,8 @@ package struct StatusFacts: Sendable {
     /// Where clients connect, as text.
     package var listeners: [String] = []
     package var uptime = ""
+    /// Whom the processes from before an upgrade still serve, as text; nil if none runs.
+    package var formerProcesses: String?
     package var state = State.serving
     /// The state as text.
     package var stateText = ""

@@ -335,9 +335,8 @@ private final class ServerLife {
         control.former.give(.resume)
         ServiceNotification.followed(by: processID)
         for front in fronts { front.socket.leaveFile() }
-        admin?.stopListening()
+        admin?.retire()
         sentinelFront?.stopListening()
-        control.isDraining = true
         let grace = settings.upgradeTimeoutMilliseconds
         if grace > 0 { drainDeadline = LoopTimer(loop, milliseconds: grace) { [unowned self] in drain() } }
         awaitEnd { worker, done in worker.retire(done) }

@@ -11,7 +11,7 @@ public final class CommandCatalog {
     public private(set) var version = 0
 
     /// The containers whose subcommands have keys.
-    private static let containersWithKeys: Set = ["memory", "object", "xgroup", "xinfo"]
+    private static let containersWithKeys: Set = ["bless", "memory", "object", "xgroup", "xinfo"]
     /// No server has a command with a longer name.
     private static let nameBytesMax = 128
 

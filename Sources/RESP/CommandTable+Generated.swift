@@ -6,21 +6,52 @@ extension CommandTable {
     static let rows: StaticString = """
         acl -2 - 0 0 0 - -
         acl|cat -2 lnt 0 0 0 - -
-        acl|deluser -3 alnt 0 0 0 - -
+        acl|delrole -3 alnt 0 0 0 n a
+        acl|deluser -3 alnt 0 0 0 n a
+        acl|digest 2 alnt 0 0 0 - -
         acl|dryrun -4 alnt 0 0 0 - -
         acl|genpass -2 lnt 0 0 0 - -
+        acl|getrole 3 alnt 0 0 0 - -
         acl|getuser 3 alnt 0 0 0 - -
         acl|help 2 lt 0 0 0 - -
         acl|list 2 alnt 0 0 0 - -
         acl|load 2 alnt 0 0 0 - -
         acl|log -2 alnt 0 0 0 - -
-        acl|save 2 alnt 0 0 0 - -
-        acl|setuser -3 alnt 0 0 0 - -
+        acl|roles 2 alnt 0 0 0 - -
+        acl|save 2 alnt 0 0 0 n a
+        acl|setrole -3 alnt 0 0 0 n a
+        acl|setuser -3 alnt 0 0 0 n a
         acl|users 2 alnt 0 0 0 - -
         acl|whoami 2 lnt 0 0 0 - -
         append 3 dfw 1 1 1 - -
+        arcount 2 fr 1 1 1 - -
+        ardel -3 fw 1 1 1 - -
+        ardelrange -4 w 1 1 1 - -
+        arget 3 fr 1 1 1 - -
+        argetrange 4 r 1 1 1 - -
+        argrep -6 r 1 1 1 - -
+        arinfo -2 r 1 1 1 - -
+        arinsert -3 dfw 1 1 1 - -
+        arlastitems -3 r 1 1 1 - -
+        arlen 2 fr 1 1 1 - -
+        armget -3 fr 1 1 1 - -
+        armset -4 dfw 1 1 1 - -
+        arnext 2 fr 1 1 1 - -
+        arop -5 r 1 1 1 - -
+        arring -4 dw 1 1 1 - -
+        arscan -4 r 1 1 1 - -
+        arseek 3 fw 1 1 1 - -
+        arset -4 dfw 1 1 1 - -
         asking 1 f 0 0 0 - -
         auth -2 flntuy 0 0 0 - -
+        backup 2 - 0 0 0 - -
+        backup|abort 2 an 0 0 0 - -
+        backup|cleanup 2 an 0 0 0 - -
+        backup|help 2 lt 0 0 0 - -
+        backup|list 2 at 0 0 0 - -
+        backup|seal 2 an 0 0 0 - -
+        backup|start 2 an 0 0 0 - -
+        backup|status 2 at 0 0 0 - -
         bf.add 3 dow 1 1 1 - -
         bf.card 2 for 1 1 1 - -
         bf.debug 2 for 1 1 1 - -
@@ -39,14 +70,22 @@ extension CommandTable {
         bitfield_ro -2 fr 1 1 1 - -
         bitop -4 dw 2 -1 1 - -
         bitpos -3 r 1 1 1 - -
-        blmove 6 bdnw 1 2 1 - -
+        bitrangeintarray -4 r 1 1 1 - -
+        bless -2 - 0 0 0 - -
+        bless|clear 4 fw 2 2 1 - -
+        bless|get 3 f 2 2 1 - -
+        bless|scan -4 x 0 0 0 x x
+        bless|set 4 dfw 2 2 1 - -
+        blmove 6 bdw 1 2 1 - -
+        blmovem -6 bdw 1 2 1 - -
         blmpop -5 bkw 0 0 0 - -
-        blpop -3 bnw 1 -2 1 - -
-        brpop -3 bnw 1 -2 1 - -
-        brpoplpush 4 bdnw 1 2 1 - -
+        blpop -3 bw 1 -2 1 - -
+        brpop -3 bw 1 -2 1 - -
+        brpoplpush 4 bdw 1 2 1 - -
+        bzmove -5 bdw 1 2 1 - -
         bzmpop -5 bkw 0 0 0 - -
-        bzpopmax -3 bfnw 1 -2 1 - -
-        bzpopmin -3 bfnw 1 -2 1 - -
+        bzpopmax -3 bfw 1 -2 1 - -
+        bzpopmin -3 bfw 1 -2 1 - -
         cf.add 3 dow 1 1 1 - -
         cf.addnx 3 dow 1 1 1 - -
         cf.compact 2 ow 1 1 1 - -
@@ -67,15 +106,15 @@ extension CommandTable {
         client|getredir 2 lnt 0 0 0 - -
         client|help 2 lt 0 0 0 - -
         client|id 2 lnt 0 0 0 - -
-        client|info 2 lnt 0 0 0 - -
+        client|info 2 lntx 0 0 0 - -
         client|kill -3 alnt 0 0 0 - -
-        client|list -2 alnt 0 0 0 - -
+        client|list -2 alntx 0 0 0 - -
         client|no-evict 3 alnt 0 0 0 - -
         client|no-touch 3 lnt 0 0 0 - -
         client|pause -3 alnt 0 0 0 - -
         client|reply 3 lnt 0 0 0 - -
-        client|setinfo 4 lnt 0 0 0 - -
-        client|setname 3 lnt 0 0 0 - -
+        client|setinfo 4 lnt 0 0 0 n a
+        client|setname 3 lnt 0 0 0 n a
         client|tracking -3 lnt 0 0 0 - -
         client|trackinginfo 2 lnt 0 0 0 - -
         client|unblock -3 alnt 0 0 0 - -
@@ -83,34 +122,39 @@ extension CommandTable {
         cluster -2 - 0 0 0 - -
         cluster|addslots -3 at 0 0 0 - -
         cluster|addslotsrange -4 at 0 0 0 - -
-        cluster|bumpepoch 2 at 0 0 0 - -
-        cluster|count-failure-reports 3 at 0 0 0 - -
+        cluster|bumpepoch 2 atx 0 0 0 - -
+        cluster|cancelslotmigrations 2 at 0 0 0 - -
+        cluster|count-failure-reports 3 altx 0 0 0 - -
         cluster|countkeysinslot 3 t 0 0 0 - -
         cluster|delslots -3 at 0 0 0 - -
         cluster|delslotsrange -4 at 0 0 0 - -
         cluster|failover -2 at 0 0 0 - -
+        cluster|flushslot -3 aw 0 0 0 - -
         cluster|flushslots 2 at 0 0 0 - -
         cluster|forget 3 at 0 0 0 - -
-        cluster|getkeysinslot 4 t 0 0 0 - -
+        cluster|getkeysinslot 4 tx 0 0 0 - -
+        cluster|getslotmigrations 2 at 0 0 0 - -
         cluster|help 2 lt 0 0 0 - -
-        cluster|info 2 t 0 0 0 - -
-        cluster|keyslot 3 t 0 0 0 - -
-        cluster|links 2 t 0 0 0 - -
+        cluster|info 2 ltx 0 0 0 - -
+        cluster|keyslot 3 lt 0 0 0 - -
+        cluster|links 2 ltx 0 0 0 - -
         cluster|meet -4 at 0 0 0 - -
+        cluster|migrateslots -4 at 0 0 0 - -
         cluster|migration -4 at 0 0 0 - -
-        cluster|myid 2 t 0 0 0 - -
-        cluster|myshardid 2 lt 0 0 0 - -
-        cluster|nodes 2 t 0 0 0 - -
-        cluster|replicas 3 at 0 0 0 - -
+        cluster|myid 2 lt 0 0 0 - -
+        cluster|myshardid 2 ltx 0 0 0 - -
+        cluster|nodes 2 ltx 0 0 0 - -
+        cluster|replicas 3 altx 0 0 0 - -
         cluster|replicate 3 at 0 0 0 - -
         cluster|reset -2 ant 0 0 0 - -
         cluster|saveconfig 2 at 0 0 0 - -
         cluster|set-config-epoch 3 at 0 0 0 - -
         cluster|setslot -4 at 0 0 0 - -
-        cluster|shards 2 t 0 0 0 - -
-        cluster|slaves 3 at 0 0 0 - -
-        cluster|slot-stats -4 lt 0 0 0 - -
-        cluster|slots 2 t 0 0 0 - -
+        cluster|shards 2 ltx 0 0 0 - -
+        cluster|slaves 3 altx 0 0 0 - -
+        cluster|slot-stats -4 ltx 0 0 0 m -
+        cluster|slots 2 ltx 0 0 0 - -
+        cluster|syncslots -3 atx 0 0 0 - -
         cms.incrby -4 dow 1 1 1 - -
         cms.info 2 or 1 1 1 - -
         cms.initbydim 4 dow 1 1 1 - -
@@ -118,18 +162,24 @@ extension CommandTable {
         cms.merge -4 dow 1 1 1 - -
         cms.query -3 or 1 1 1 - -
         command -1 lt 0 0 0 - -
+        commandlog -2 - 0 0 0 - -
+        commandlog|get 4 altx 0 0 0 n -
+        commandlog|help 2 lt 0 0 0 - -
+        commandlog|len 3 altx 0 0 0 n s
+        commandlog|reset 3 alt 0 0 0 n a
         command|count 2 lt 0 0 0 - -
         command|docs -2 lt 0 0 0 - -
-        command|getkeys -4 lt 0 0 0 - -
-        command|getkeysandflags -4 lt 0 0 0 - -
+        command|getkeys -3 lt 0 0 0 - -
+        command|getkeysandflags -3 lt 0 0 0 - -
         command|help 2 lt 0 0 0 - -
         command|info -2 lt 0 0 0 - -
         command|list -2 lt 0 0 0 - -
         config -2 - 0 0 0 - -
         config|get -3 alnt 0 0 0 - -
         config|help 2 lt 0 0 0 - -
-        config|resetstat 2 alnt 0 0 0 - -
-        config|rewrite 2 alnt 0 0 0 - -
+        config|info -3 alnt 0 0 0 - -
+        config|resetstat 2 alnt 0 0 0 n a
+        config|rewrite 2 alnt 0 0 0 n a
         config|set -4 alnt 0 0 0 n a
         copy -3 dw 1 2 1 - -
         dbsize 1 fr 0 0 0 m s
@@ -138,9 +188,10 @@ extension CommandTable {
         decrby 3 dfw 1 1 1 - -
         del -2 w 1 -1 1 k s
         delex -2 fw 1 1 1 - -
+        delifeq 3 fw 1 1 1 - -
         digest 2 fr 1 1 1 - -
         discard 1 flnty 0 0 0 - -
-        dump 2 r 1 1 1 - -
+        dump 2 rx 1 1 1 - -
         echo 2 flt 0 0 0 - -
         eval -3 knt 0 0 0 - -
         eval_ro -3 knrt 0 0 0 - -
@@ -193,7 +244,7 @@ extension CommandTable {
         function|list -2 n 0 0 0 - -
         function|load -3 dnw 0 0 0 m a
         function|restore -3 dnw 0 0 0 m a
-        function|stats 2 ny 0 0 0 m x
+        function|stats 2 nxy 0 0 0 m x
         geoadd -5 dw 1 1 1 - -
         geodist -4 r 1 1 1 - -
         geohash -2 r 1 1 1 - -
@@ -226,23 +277,30 @@ extension CommandTable {
         hlen 2 fr 1 1 1 - -
         hmget -3 fr 1 1 1 - -
         hmset -4 dfw 1 1 1 - -
+        hotkeys -2 - 0 0 0 - -
+        hotkeys|get 2 anx 0 0 0 x x
+        hotkeys|help 2 lt 0 0 0 - -
+        hotkeys|reset 2 an 0 0 0 x -
+        hotkeys|start -2 an 0 0 0 x -
+        hotkeys|stop 2 an 0 0 0 x -
         hpersist -5 fw 1 1 1 - -
         hpexpire -6 fw 1 1 1 - -
         hpexpireat -6 fw 1 1 1 - -
         hpexpiretime -5 fr 1 1 1 - -
-        hpttl -5 fr 1 1 1 - -
-        hrandfield -2 r 1 1 1 - -
-        hscan -3 r 1 1 1 - -
+        hpttl -5 frx 1 1 1 - -
+        hrandfield -2 rx 1 1 1 - -
+        hscan -3 rx 1 1 1 - -
         hset -4 dfw 1 1 1 - -
         hsetex -6 dfw 1 1 1 - -
         hsetnx 4 dfw 1 1 1 - -
         hstrlen 3 fr 1 1 1 - -
-        httl -5 fr 1 1 1 - -
+        httl -5 frx 1 1 1 - -
         hvals 2 r 1 1 1 - -
         incr 2 dfw 1 1 1 - -
         incrby 3 dfw 1 1 1 - -
         incrbyfloat 3 dfw 1 1 1 - -
-        info -1 lt 0 0 0 m x
+        increx -2 dfw 1 1 1 - -
+        info -1 ltx 0 0 0 m x
         json.arrappend -4 dow 1 1 1 - -
         json.arrindex -4 or 1 1 1 - -
         json.arrinsert -5 dow 1 1 1 - -
@@ -269,20 +327,21 @@ extension CommandTable {
         json.toggle -2 dow 1 1 1 - -
         json.type -2 or 1 1 1 - -
         keys 2 r 0 0 0 m -
-        lastsave 1 flt 0 0 0 - -
+        lastsave 1 fltx 0 0 0 - -
         latency -2 - 0 0 0 - -
-        latency|doctor 2 alnt 0 0 0 n x
-        latency|graph 3 alnt 0 0 0 n x
+        latency|doctor 2 alntx 0 0 0 n x
+        latency|graph 3 alntx 0 0 0 n x
         latency|help 2 lt 0 0 0 - -
-        latency|histogram -2 alnt 0 0 0 n x
-        latency|history 3 alnt 0 0 0 n x
-        latency|latest 2 alnt 0 0 0 n x
-        latency|reset -2 alnt 0 0 0 n a
+        latency|histogram -2 alntx 0 0 0 n x
+        latency|history 3 alntx 0 0 0 n x
+        latency|latest 2 alntx 0 0 0 n x
+        latency|reset -2 alnt 0 0 0 n s
         lcs -3 r 1 2 1 - -
         lindex 3 r 1 1 1 - -
         linsert 5 dw 1 1 1 - -
         llen 2 fr 1 1 1 - -
         lmove 5 dw 1 2 1 - -
+        lmovem -5 dw 1 2 1 - -
         lmpop -4 kw 0 0 0 - -
         lolwut -1 fr 0 0 0 - -
         lpop -2 fw 1 1 1 - -
@@ -294,14 +353,14 @@ extension CommandTable {
         lset 4 dw 1 1 1 - -
         ltrim 4 w 1 1 1 - -
         memory -2 - 0 0 0 - -
-        memory|doctor 2 - 0 0 0 m x
+        memory|doctor 2 x 0 0 0 m x
         memory|help 2 lt 0 0 0 - -
-        memory|malloc-stats 2 - 0 0 0 m x
+        memory|malloc-stats 2 x 0 0 0 m x
         memory|purge 2 - 0 0 0 m a
-        memory|stats 2 - 0 0 0 m x
+        memory|stats 2 x 0 0 0 m x
         memory|usage -3 r 2 2 1 - -
         mget -2 fr 1 -1 1 k -
-        migrate -6 kw 3 3 1 - -
+        migrate -6 kwx 3 3 1 - -
         module -2 - 0 0 0 - -
         module|help 2 lt 0 0 0 - -
         module|list 2 an 0 0 0 - -
@@ -311,15 +370,15 @@ extension CommandTable {
         monitor 1 alnt 0 0 0 - -
         move 3 fw 1 1 1 - -
         mset -3 dw 1 -1 2 k a
-        msetex -4 dkw 0 0 0 - -
-        msetnx -3 dw 1 -1 2 k l
+        msetex -4 dkw 0 0 0 k a
+        msetnx -3 dw 1 -1 2 - -
         multi 1 flnty 0 0 0 - -
         object -2 - 0 0 0 - -
-        object|encoding 3 r 2 2 1 - -
-        object|freq 3 r 2 2 1 - -
+        object|encoding 3 rx 2 2 1 - -
+        object|freq 3 rx 2 2 1 - -
         object|help 2 lt 0 0 0 - -
-        object|idletime 3 r 2 2 1 - -
-        object|refcount 3 r 2 2 1 - -
+        object|idletime 3 rx 2 2 1 - -
+        object|refcount 3 rx 2 2 1 - -
         persist 2 fw 1 1 1 - -
         pexpire -3 fw 1 1 1 - -
         pexpireat -3 fw 1 1 1 - -
@@ -329,11 +388,23 @@ extension CommandTable {
         pfdebug 3 adw 2 2 1 - -
         pfmerge -2 dw 1 -1 1 - -
         pfselftest 1 a 0 0 0 - -
+        phdel -3 w 1 1 1 - -
+        phget -4 fr 1 1 1 - -
+        phgetall 3 r 1 1 1 - -
+        phmget -6 fr 1 1 1 - -
+        phmset -7 dfw 1 1 1 - -
+        phpathcount -2 r 1 1 1 - -
+        phpathdel -3 w 1 1 1 - -
+        phpathexists 3 fr 1 1 1 - -
+        phpathscan -3 r 1 1 1 - -
+        phprefixes -3 r 1 1 1 - -
+        phscan -4 rx 1 1 1 - -
+        phset -7 dfw 1 1 1 - -
         ping -1 f 0 0 0 m a
         psetex 4 dw 1 1 1 - -
-        psubscribe -2 lnpt 0 0 0 - -
+        psubscribe -2 dlnpt 0 0 0 - -
         psync -3 amn 0 0 0 - -
-        pttl 2 fr 1 1 1 - -
+        pttl 2 frx 1 1 1 - -
         publish 3 flpt 0 0 0 - -
         pubsub -2 - 0 0 0 - -
         pubsub|channels -2 lpt 0 0 0 - -
@@ -344,7 +415,7 @@ extension CommandTable {
         pubsub|shardnumsub -2 lpt 0 0 0 - -
         punsubscribe -1 lnpt 0 0 0 - -
         quit -1 flntuy 0 0 0 - -
-        randomkey 1 r 0 0 0 m -
+        randomkey 1 rx 0 0 0 m x
         readonly 1 flt 0 0 0 - -
         readwrite 1 flt 0 0 0 - -
         rename 3 w 1 2 1 - -
@@ -360,8 +431,9 @@ extension CommandTable {
         rpush -3 dfw 1 1 1 - -
         rpushx -3 dfw 1 1 1 - -
         sadd -3 dfw 1 1 1 - -
+        saddex -5 dfw 1 1 1 - -
         save 1 amn 0 0 0 - -
-        scan -2 r 0 0 0 x -
+        scan -2 rx 0 0 0 x x
         scard 2 fr 1 1 1 - -
         script -2 - 0 0 0 - -
         script|debug 3 n 0 0 0 - -
@@ -370,7 +442,9 @@ extension CommandTable {
         script|help 2 lt 0 0 0 - -
         script|kill 2 ny 0 0 0 m o
         script|load 3 nt 0 0 0 n a
+        script|show 3 nt 0 0 0 - -
         sdiff -2 r 1 -1 1 - -
+        sdiffcard -3 kr 0 0 0 - -
         sdiffstore -3 dw 1 -1 1 - -
         select 2 flt 0 0 0 - -
         set -3 dw 1 1 1 - -
@@ -378,6 +452,9 @@ extension CommandTable {
         setex 4 dw 1 1 1 - -
         setnx 3 dfw 1 1 1 - -
         setrange 4 dw 1 1 1 - -
+        sexpire -6 fw 1 1 1 - -
+        sexpireat -6 fw 1 1 1 - -
+        sexpiretime -5 fr 1 1 1 - -
         shutdown -1 almnty 0 0 0 - -
         sinter -2 r 1 -1 1 - -
         sintercard -3 kr 0 0 0 - -
@@ -385,25 +462,32 @@ extension CommandTable {
         sismember 3 fr 1 1 1 - -
         slaveof 3 ant 0 0 0 - -
         slowlog -2 - 0 0 0 - -
-        slowlog|get -2 alt 0 0 0 n -
+        slowlog|get -2 altx 0 0 0 n -
         slowlog|help 2 lt 0 0 0 - -
-        slowlog|len 2 alt 0 0 0 n s
+        slowlog|len 2 altx 0 0 0 n s
         slowlog|reset 2 alt 0 0 0 n a
         smembers 2 r 1 1 1 - -
         smismember -3 fr 1 1 1 - -
         smove 4 fw 1 2 1 - -
         sort -2 dkw 1 1 1 - -
         sort_ro -2 kr 1 1 1 - -
-        spop -2 fw 1 1 1 - -
+        spersist -5 fw 1 1 1 - -
+        spexpire -6 fw 1 1 1 - -
+        spexpireat -6 fw 1 1 1 - -
+        spexpiretime -5 fr 1 1 1 - -
+        spop -2 fwx 1 1 1 - -
+        spttl -5 frx 1 1 1 - -
         spublish 3 flpt 1 1 1 - -
-        srandmember -2 r 1 1 1 - -
+        srandmember -2 rx 1 1 1 - -
         srem -3 fw 1 1 1 - -
-        sscan -3 r 1 1 1 - -
-        ssubscribe -2 lnpt 1 -1 1 - -
+        sscan -3 rx 1 1 1 - -
+        ssubscribe -2 dlnpt 1 -1 1 - -
         strlen 2 fr 1 1 1 - -
-        subscribe -2 lnpt 0 0 0 - -
+        sttl -5 frx 1 1 1 - -
+        subscribe -2 dlnpt 0 0 0 - -
         substr 4 r 1 1 1 - -
         sunion -2 r 1 -1 1 - -
+        sunioncard -3 kr 0 0 0 - -
         sunionstore -3 dw 1 -1 1 - -
         sunsubscribe -1 lnpt 1 -1 1 - -
         swapdb 3 fw 0 0 0 - -
@@ -422,7 +506,7 @@ extension CommandTable {
         tdigest.reset 2 dow 1 1 1 - -
         tdigest.revrank -3 or 1 1 1 - -
         tdigest.trimmed_mean 4 or 1 1 1 - -
-        time 1 flt 0 0 0 - -
+        time 1 fltx 0 0 0 - -
         topk.add -3 dow 1 1 1 - -
         topk.count -3 or 1 1 1 - -
         topk.incrby -4 dow 1 1 1 - -
@@ -431,6 +515,7 @@ extension CommandTable {
         topk.query -3 or 1 1 1 - -
         topk.reserve -3 dow 1 1 1 - -
         touch -2 fr 1 -1 1 k s
+        trimslots -5 w 0 0 0 - -
         ts.add -4 dow 1 1 1 - -
         ts.alter -2 dow 1 1 1 - -
         ts.create -2 dow 1 1 1 - -
@@ -448,7 +533,7 @@ extension CommandTable {
         ts.queryindex -2 or 0 0 0 - -
         ts.range -4 or 1 1 1 - -
         ts.revrange -4 or 1 1 1 - -
-        ttl 2 fr 1 1 1 - -
+        ttl 2 frx 1 1 1 - -
         type 2 fr 1 1 1 - -
         unlink -2 fw 1 -1 1 k s
         unsubscribe -1 lnpt 0 0 0 - -
@@ -466,14 +551,15 @@ extension CommandTable {
         vrem 3 ow 1 1 1 - -
         vsetattr 4 fow 1 1 1 - -
         vsim -4 or 1 1 1 - -
-        wait 3 n 0 0 0 m l
-        waitaof 4 b 0 0 0 - -
+        wait 3 b 0 0 0 m l
+        waitaof 4 b 0 0 0 m l
         watch -2 flnty 1 -1 1 - -
         xack -4 fw 1 1 1 - -
         xackdel -6 fw 1 1 1 - -
-        xadd -5 dfw 1 1 1 - -
-        xautoclaim -6 fw 1 1 1 - -
-        xclaim -6 fw 1 1 1 - -
+        xadd -5 dfwx 1 1 1 - -
+        xautoclaim -6 fwx 1 1 1 - -
+        xcfgset -2 fw 1 1 1 - -
+        xclaim -6 fwx 1 1 1 - -
         xdel -3 fw 1 1 1 - -
         xdelex -5 fw 1 1 1 - -
         xgroup -2 - 0 0 0 - -
@@ -483,19 +569,21 @@ extension CommandTable {
         xgroup|destroy 4 w 2 2 1 - -
         xgroup|help 2 lt 0 0 0 - -
         xgroup|setid -5 w 2 2 1 - -
+        xidmprecord 5 dfw 1 1 1 - -
         xinfo -2 - 0 0 0 - -
-        xinfo|consumers 4 r 2 2 1 - -
+        xinfo|consumers 4 rx 2 2 1 - -
         xinfo|groups 3 r 2 2 1 - -
         xinfo|help 2 lt 0 0 0 - -
         xinfo|stream -3 r 2 2 1 - -
         xlen 2 fr 1 1 1 - -
-        xpending -3 r 1 1 1 - -
+        xnack -7 fw 1 1 1 - -
+        xpending -3 rx 1 1 1 - -
         xrange -4 r 1 1 1 - -
         xread -4 bkr 0 0 0 - -
         xreadgroup -7 bkw 0 0 0 - -
         xrevrange -4 r 1 1 1 - -
         xsetid -3 dfw 1 1 1 - -
-        xtrim -4 w 1 1 1 - -
+        xtrim -4 wx 1 1 1 - -
         zadd -4 dfw 1 1 1 - -
         zcard 2 fr 1 1 1 - -
         zcount 4 fr 1 1 1 - -
@@ -506,16 +594,18 @@ extension CommandTable {
         zintercard -3 kr 0 0 0 - -
         zinterstore -4 dkw 1 1 1 - -
         zlexcount 4 fr 1 1 1 - -
+        zmove -4 dw 1 2 1 - -
+        zmovemember -6 dw 1 2 1 - -
         zmpop -4 kw 0 0 0 - -
         zmscore -3 fr 1 1 1 - -
         zpopmax -2 fw 1 1 1 - -
         zpopmin -2 fw 1 1 1 - -
-        zrandmember -2 r 1 1 1 - -
+        zrandmember -2 rx 1 1 1 - -
         zrange -4 r 1 1 1 - -
         zrangebylex -4 r 1 1 1 - -
         zrangebyscore -4 r 1 1 1 - -
         zrangestore -5 dw 1 2 1 - -
-        zrank 3 fr 1 1 1 - -
+        zrank -3 fr 1 1 1 - -
         zrem -3 fw 1 1 1 - -
         zremrangebylex 4 w 1 1 1 - -
         zremrangebyrank 4 w 1 1 1 - -
@@ -523,8 +613,8 @@ extension CommandTable {
         zrevrange -4 r 1 1 1 - -
         zrevrangebylex -4 r 1 1 1 - -
         zrevrangebyscore -4 r 1 1 1 - -
-        zrevrank 3 fr 1 1 1 - -
-        zscan -3 r 1 1 1 - -
+        zrevrank -3 fr 1 1 1 - -
+        zscan -3 rx 1 1 1 - -
         zscore 3 fr 1 1 1 - -
         zunion -3 kr 0 0 0 - -
         zunionstore -4 dkw 1 1 1 - -

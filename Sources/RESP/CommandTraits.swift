@@ -83,6 +83,7 @@ public struct CommandFlags: OptionSet, Sendable, Equatable {
         case UInt8(ascii: "y"): self = .allowBusy
         case UInt8(ascii: "c"): self = .mayReplicate
         case UInt8(ascii: "o"): self = .module
+        case UInt8(ascii: "x"): self = .nondeterministic
         default: self = []
         }
     }

@@ -13,7 +13,7 @@ public struct RESPLimits: Sendable, Equatable {
     public static var checkedBefore: RESPLimits { RESPLimits(bulkBytesMax: .max / 4, argumentCountMax: .max / 4) }
 
     public init(
-        bulkBytesMax: Int = 512 << 20, argumentCountMax: Int = 1 << 20, inlineBytesMax: Int = 64 << 10,
+        bulkBytesMax: Int = 512 << 20, argumentCountMax: Int = Int(Int32.max), inlineBytesMax: Int = 64 << 10,
         unauthenticatedBulkBytesMax: Int = 16 << 10
     ) {
         self.bulkBytesMax = bulkBytesMax

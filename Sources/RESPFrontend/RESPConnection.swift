@@ -708,6 +708,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if let socket, socket.unsentBytes > 0, socket.takeProgress() {
             noteActivity()
         }
+        session.pin?.reviewUnknownCommand(context.kinds)
         waiting.review()
         guard let socket else { return }
         waiting.reviewPausedInput(socket, now: now)

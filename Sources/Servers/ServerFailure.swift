@@ -36,6 +36,9 @@ package struct ServerFailure: Sendable, Equatable, CustomStringConvertible {
     /// Whether the peer has ended the connection by FIN. A firewall can only reset it, or drop its packets.
     package private(set) var isOrderly = false
 
+    /// Whether the peer has answered PING, and closed the connection at the next command.
+    package var followsPong: Bool = false
+
     package init(_ kind: Kind, _ description: String, isOrderly: Bool = false) {
         self.kind = kind
         self.isOrderly = isOrderly

@@ -53,28 +53,30 @@ import Testing
         "everyPresent":
             "info latency|histogram memory|stats pubsub|shardchannels pubsub|shardnumsub role script|exists script|load slowlog|get slowlog|len",
         "everyNode": """
-        acl|deluser acl|load acl|save acl|setuser config|resetstat config|rewrite config|set latency|history latency|latest latency|reset
-        slowlog|reset
+        acl|delrole acl|deluser acl|load acl|save acl|setrole acl|setuser commandlog|get commandlog|len commandlog|reset config|resetstat
+        config|rewrite config|set latency|history latency|latest latency|reset slowlog|reset
         """,
         "refused": """
-        asking cluster cluster|addslots cluster|addslotsrange cluster|bumpepoch cluster|count-failure-reports cluster|countkeysinslot
-        cluster|delslots cluster|delslotsrange cluster|failover cluster|flushslots cluster|forget cluster|getkeysinslot cluster|help cluster|info
-        cluster|keyslot cluster|links cluster|meet cluster|migration cluster|myid cluster|myshardid cluster|nodes cluster|replicas
-        cluster|replicate cluster|reset cluster|saveconfig cluster|set-config-epoch cluster|setslot cluster|shards cluster|slaves
-        cluster|slot-stats cluster|slots failover psync readonly readwrite replconf replicaof shutdown slaveof sync
+        asking cluster cluster|addslots cluster|addslotsrange cluster|bumpepoch cluster|cancelslotmigrations cluster|count-failure-reports
+        cluster|countkeysinslot cluster|delslots cluster|delslotsrange cluster|failover cluster|flushslot cluster|flushslots cluster|forget
+        cluster|getkeysinslot cluster|getslotmigrations cluster|help cluster|info cluster|keyslot cluster|links cluster|meet cluster|migrateslots
+        cluster|migration cluster|myid cluster|myshardid cluster|nodes cluster|replicas cluster|replicate cluster|reset cluster|saveconfig
+        cluster|set-config-epoch cluster|setslot cluster|shards cluster|slaves cluster|slot-stats cluster|slots cluster|syncslots failover psync
+        readonly readwrite replconf replicaof shutdown slaveof sync
         """,
         "oneMaster": """
-        acl acl|cat acl|dryrun acl|genpass acl|getuser acl|help acl|list acl|log acl|users acl|whoami auth client client|caching client|getname
-        client|getredir client|help client|id client|info client|kill client|list client|no-evict client|no-touch client|reply
-        client|setinfo client|setname client|tracking client|trackinginfo client|unblock command command|count command|docs
-        command|getkeys command|getkeysandflags command|help command|info command|list config config|get config|help discard echo exec
-        ft._list ft.aggregate ft.aliasadd ft.aliasdel ft.aliasupdate ft.alter ft.config ft.create ft.cursor ft.dictadd ft.dictdel ft.dictdump
-        ft.drop ft.dropindex ft.explain ft.explaincli ft.hybrid ft.info ft.profile ft.search ft.spellcheck ft.syndump ft.synupdate ft.tagvals
-        function function|dump function|help function|list function|stats hello latency latency|doctor latency|graph latency|help
-        lolwut memory memory|doctor memory|help memory|malloc-stats module module|help module|list module|load
-        module|loadex module|unload monitor multi object object|help pfselftest ping psubscribe pubsub pubsub|help punsubscribe quit reset
-        scan script script|debug script|help select slowlog slowlog|help subscribe swapdb time ts.mget ts.mrange ts.mrevrange
-        ts.queryindex unsubscribe unwatch xgroup xgroup|help xinfo xinfo|help
+        acl acl|cat acl|digest acl|dryrun acl|genpass acl|getrole acl|getuser acl|help acl|list acl|log acl|roles acl|users acl|whoami auth
+        backup backup|abort backup|cleanup backup|help backup|list backup|seal backup|start backup|status bless bless|scan client client|caching
+        client|getname client|getredir client|help client|id client|info client|kill client|list client|no-evict client|no-touch client|reply
+        client|setinfo client|setname client|tracking client|trackinginfo client|unblock command commandlog commandlog|help command|count
+        command|docs command|getkeys command|getkeysandflags command|help command|info command|list config config|get config|help config|info
+        discard echo exec ft._list ft.aggregate ft.aliasadd ft.aliasdel ft.aliasupdate ft.alter ft.config ft.create ft.cursor ft.dictadd
+        ft.dictdel ft.dictdump ft.drop ft.dropindex ft.explain ft.explaincli ft.hybrid ft.info ft.profile ft.search ft.spellcheck ft.syndump
+        ft.synupdate ft.tagvals function function|dump function|help function|list function|stats hello hotkeys hotkeys|get hotkeys|help
+        hotkeys|reset hotkeys|start hotkeys|stop latency latency|doctor latency|graph latency|help lolwut memory memory|doctor memory|help
+        memory|malloc-stats module module|help module|list module|load module|loadex module|unload monitor multi object object|help pfselftest
+        ping psubscribe pubsub pubsub|help punsubscribe quit reset scan script script|debug script|help script|show select slowlog slowlog|help
+        subscribe swapdb time trimslots ts.mget ts.mrange ts.mrevrange ts.queryindex unsubscribe unwatch xgroup xgroup|help xinfo xinfo|help
         """,
     ]
 

@@ -60,7 +60,7 @@ import Testing
     @Test(
         "only a quick command about keys shares a link, and only a quick read is repeated",
         arguments: [
-            ("new", "write", CommandKind.plain), ("new", "readonly", .read), ("new", "write blocking", .slow), ("new", "write admin", .unknown),
+            ("new", "write", CommandKind.plain), ("new", "readonly", .read), ("new", "write blocking", .blocking), ("new", "write admin", .unknown),
             ("new", "fast", .unknown), ("m.new", "write", .slow), ("m.new", "readonly", .slow), ("m.new", "readonly fast", .read),
         ])
     func kinds(name: String, flags: String, expected: CommandKind) {

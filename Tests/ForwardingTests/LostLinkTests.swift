@@ -113,6 +113,7 @@ extension ClientSession {
         for (line, expected) in [
             ("BLPOP a b 5", "BLPOP a b 3.750"), ("BLPOP a 0", "BLPOP a 0"), ("BLPOP a 1.3", "BLPOP a 0.050"), ("BLPOP a 1", "BLPOP a 0.002"),
             ("BLMOVE a b LEFT RIGHT 10", "BLMOVE a b LEFT RIGHT 8.750"), ("BLMPOP 2 1 a LEFT", "BLMPOP 0.750 1 a LEFT"),
+            ("BLMOVEM a b LEFT RIGHT 10 COUNT 5 BULK", "BLMOVEM a b LEFT RIGHT 8.750 COUNT 5 BULK"), ("BZMOVE a b MIN 2", "BZMOVE a b MIN 0.750"),
             ("BZMPOP 2 1 a MIN", "BZMPOP 0.750 1 a MIN"), ("XREAD BLOCK 2000 STREAMS s $", "XREAD BLOCK 750 STREAMS s $"),
             ("XREADGROUP GROUP g c BLOCK 0 STREAMS s >", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >"), ("BLPOP a x", "BLPOP a x"),
         ] { #expect(resumed(line, after: 1250) == [.resend(request(expected))], "\(line)") }

@@ -27,7 +27,7 @@ import Testing
                 == "*2\r\n$\("\(given)".count)\r\n\(given)\r\n*1\r\n$1\r\nk\r\n")
         for words in [
             ["SCAN", "\(given)", "COUNT", "10"], ["hScan", "key", "\(given)"], ["SSCAN", "k", "\(given)", "MATCH", "*"], ["ZSCAN", "", "\(given)"],
-            ["EVAL", "a script", "0", "\(given)", "COUNT", "10"],
+            ["EVAL", "a script", "0", "\(given)", "COUNT", "10"], ["PHSCAN", "k", "17", "\(given)"],
         ] {
             var (here, anew, sent): ([UInt8], [UInt8], [UInt8]) = ([], [], [])
             CommandWriter.append(words.map { Array($0.utf8) }, to: &sent)

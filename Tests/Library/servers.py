@@ -118,6 +118,8 @@ class Server(Daemon):
             self.bus = self.port + 10000 if fixed_bus else workspace.port()
             # No node acts on a timer: the tests decide when a failover happens.
             self.configuration += ["cluster-enabled yes", "cluster-node-timeout 600000", "cluster-allow-replica-migration no"]
+            if version() >= (8, 12) and banner().startswith("Redis"):
+                self.configuration.append("cluster-bus-port-protected-mode no")
             self.configuration += [] if fixed_bus else [f"cluster-port {self.bus}"]
 
     def follows(self, master):

@@ -211,6 +211,17 @@ def test_keys_are_rebuilt_where_valkey_refuses_the_dumps_of_redis_8(cell):
         expect_equal(move.connect().call("HPEXPIRETIME", "hash", "FIELDS", 2, 2, 4), [LATER, -1], "the fields' expiry")
 
 
+@alone()
+@version_dependent
+def test_expiry_of_members_is_not_dropped_at_a_target_without_it(cell):
+    with Move(cell) as move:
+        arrange_redis_8_and_valkey(move)
+        move.source.direct.must("SADD", "members", "a", "b")
+        if is_error(move.source.direct.call("SPEXPIREAT", "members", LATER, "MEMBERS", 1, "b")):
+            server_lacks("members that expire")
+        move.expect_refusal(move.start("--cutover"), "members", "SPEXPIREAT")
+
+
 def stream_state(server, key):
     groups = [dict(zip(group[::2], group[1::2], strict=True)) for group in server.direct.must("XINFO", "GROUPS", key)]
     pending = [server.direct.must("XPENDING", key, group["name"], "-", "+", 10_000) for group in groups]

@@ -188,6 +188,14 @@ def test_user_needs_the_right_to_the_command_that_a_script_stands_for(cell):
 
 
 @on_a_fleet()
+def test_move_with_an_option_reaches_no_real_database(cell):
+    client = cell.connect(Route(cell, "server").gate())
+    client.must("SET", "k", 1)
+    expect(is_error(client.call("MOVE", "k", 1, "REPLACE")), "MOVE has run")
+    expect_equal(client.call("GET", "k"), "1", "the value")
+
+
+@on_a_fleet()
 def test_script_is_known_to_another_instance_and_never_runs_without_its_tag(cell):
     route = Route(cell)
     script = f"{COUNT} -- {route.tag}"

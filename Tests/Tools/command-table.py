@@ -1,66 +1,31 @@
 #!/usr/bin/env python3
 """Writes Sources/RESP/CommandTable+Generated.swift: one row per command and subcommand.
 
-The rows come from the COMMAND reply of the redis-server in PATH (run here on a free loopback port); commands that only
-newer servers publish are listed below, and are overruled by the server once it knows them.
+The rows come from the COMMAND replies of the given servers, which run here on free loopback ports. The first server that knows a command
+describes it.
 
-    python3 Tests/Tools/command-table.py > Sources/RESP/CommandTable+Generated.swift
+    python3 Tests/Tools/command-table.py NEWEST_REDIS NEWEST_VALKEY > Sources/RESP/CommandTable+Generated.swift
 """
 import json, os, subprocess, sys, tempfile
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), '..', 'Library'))
+import servers
 from backends import start_server
 
 LETTERS = {'write': 'w', 'readonly': 'r', 'denyoom': 'd', 'admin': 'a', 'pubsub': 'p', 'noscript': 'n', 'blocking': 'b',
            'loading': 'l', 'stale': 't', 'fast': 'f', 'no_multi': 'm', 'movablekeys': 'k', 'no_auth': 'u',
-           'allow_busy': 'y', 'may_replicate': 'c', 'module': 'o'}
+           'allow_busy': 'y', 'may_replicate': 'c', 'module': 'o', 'nondeterministic_output': 'x'}
 
 # The tips on clusters: which nodes run a command, and how their replies become one.
 REQUEST = {'all_shards': 'm', 'all_nodes': 'n', 'multi_shard': 'k', 'special': 'x'}
 RESPONSE = {'agg_sum': 's', 'agg_min': 'l', 'agg_logical_and': 'e', 'all_succeeded': 'a', 'one_succeeded': 'o', 'special': 'x'}
 
-# Redis 7.2, 7.4 and 8: name arity flags first-key last-key step.
-NEWER = """
-client|setinfo 4 nlt 0 0 0
-client|no-touch 3 nlt 0 0 0
-cluster|myshardid 2 lt 0 0 0
-cluster|slot-stats -4 lt 0 0 0
-cluster|migration -4 at 0 0 0
-waitaof 4 b 0 0 0
-hexpire -6 wf 1 1 1
-hexpireat -6 wf 1 1 1
-hpexpire -6 wf 1 1 1
-hpexpireat -6 wf 1 1 1
-hexpiretime -5 rf 1 1 1
-hpexpiretime -5 rf 1 1 1
-httl -5 rf 1 1 1
-hpttl -5 rf 1 1 1
-hpersist -5 wf 1 1 1
-hgetdel -5 wf 1 1 1
-hgetex -5 wf 1 1 1
-hsetex -6 wdf 1 1 1
-xackdel -6 wf 1 1 1
-xdelex -5 wf 1 1 1
-delex -2 wf 1 1 1
-digest 2 rf 1 1 1
-msetex -4 wdk 0 0 0
-vadd -5 wdo 1 1 1
-vrem 3 wo 1 1 1
-vsim -4 ro 1 1 1
-vdim 2 rof 1 1 1
-vcard 2 rof 1 1 1
-vemb -3 rof 1 1 1
-vsetattr 4 wof 1 1 1
-vgetattr 3 rof 1 1 1
-vinfo 2 rof 1 1 1
-vlinks -3 rof 1 1 1
-vrandmember -2 ro 1 1 1
-vismember 3 rof 1 1 1
-vrange -4 ro 1 1 1
-"""
+# The proxy asks its server about these. They set state on a connection, or name an argument as a key that is none.
+LEARNED = ('himport', 'client|capa', 'client|import-source', 'clusterscan')
 
 # The modules that come with Redis 8. A module publishes no arity (-1); these are the least that its documentation asks
 # for. CF.COMPACT is published as a read, but rewrites the filter: here it counts as a write.
+# A row has: name arity flags first-key last-key step.
 MODULES = """
 bf.add 3 wdo 1 1 1
 bf.card 2 fro 1 1 1
@@ -184,11 +149,26 @@ ts.mrevrange -5 ro 0 0 0
 ts.queryindex -2 ro 0 0 0
 ts.range -4 ro 1 1 1
 ts.revrange -4 ro 1 1 1
+vadd -5 wdo 1 1 1
+vrem 3 wo 1 1 1
+vsim -4 ro 1 1 1
+vdim 2 rof 1 1 1
+vcard 2 rof 1 1 1
+vemb -3 rof 1 1 1
+vsetattr 4 wof 1 1 1
+vgetattr 3 rof 1 1 1
+vinfo 2 rof 1 1 1
+vlinks -3 rof 1 1 1
+vrandmember -2 ro 1 1 1
+vismember 3 rof 1 1 1
+vrange -4 ro 1 1 1
 """
 
 
-def published():
+def published(program):
     with tempfile.TemporaryDirectory() as folder:
+        os.environ['REDIS_SERVER'] = program
+        servers.program.cache_clear()
         server = start_server(folder)
         try:
             return json.loads(subprocess.check_output(['redis-cli', '-p', str(server.port), '--json', 'COMMAND']))
@@ -202,19 +182,22 @@ def policy(tips, kind, letters):
 
 def rows(commands):
     for name, arity, flags, first, last, step, _, tips, _, subcommands in commands:
-        letters = ''.join(sorted(LETTERS[f] for f in flags if f in LETTERS)) or '-'
+        letters = ''.join(sorted(LETTERS[f] for f in flags + tips if f in LETTERS)) or '-'
         policies = policy(tips, 'request_policy', REQUEST) + ' ' + policy(tips, 'response_policy', RESPONSE)
-        yield name, '%s %d %s %d %d %d %s' % (name, arity, letters, first, last, step, policies)
+        yield name.lower(), '%s %d %s %d %d %d %s' % (name.lower(), arity, letters, first, last, step, policies)
         yield from rows(subcommands)
 
 
 table = {}
-for line in (NEWER + MODULES).split('\n'):
+for line in MODULES.split('\n'):
     if not line:
         continue
     name, arity, flags, *keys = line.split()
     table[name] = ' '.join([name, arity, ''.join(sorted(flags))] + keys + ['-', '-'])
-table.update(rows(published()))
+for program in sys.argv[1:]:
+    for name, row in rows(published(program)):
+        if not name.startswith(LEARNED):
+            table.setdefault(name, row)
 print('''// Written by Tests/Tools/command-table.py; change that, not this.
 
 extension CommandTable {

@@ -3,6 +3,8 @@ import Glibc
 
 /// The user, the group and the id of this process.
 public enum ProcessIdentity {
+    public static var processID: Int32 { getpid() }
+
     /// Switches to another user and group for good, with that user's supplementary groups. Socket files and the log file change
     /// owner too.
     ///

@@ -1,6 +1,6 @@
 import COpenSSL
 
-/// OpenSSL digests that protocols require. Neither is used for security.
+/// OpenSSL digests that protocols require. None is used for security.
 public enum Digests {
     /// Returns the MD5 of `bytes` as 16 bytes in memory order. Webdis makes its ETags this way.
     public static func md5(_ bytes: UnsafeRawBufferPointer) -> (UInt64, UInt64) {
@@ -10,6 +10,15 @@ public enum Digests {
         }
         return digest
     }
+
+    /// Returns the SHA-256 of `text` in hexadecimal digits, as ACL LIST shows a password.
+    public static func sha256(_ text: String) -> String {
+        var digest: [UInt8] = Array(repeating: 0, count: 32)
+        mg_sha256(text, text.utf8.count, &digest)
+        return hexadecimal(digest)
+    }
+
+    public static func hexadecimal(_ digest: [UInt8]) -> String { digest.map { String(Int($0) | 0x100, radix: 16).dropFirst() }.joined() }
 
     /// Returns the SHA-1 of `bytes`, for the WebSocket handshake (RFC 6455, section 4.2.2).
     public static func sha1(_ bytes: Span<UInt8>) -> [UInt8] {

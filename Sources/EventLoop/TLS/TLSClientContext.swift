@@ -1,3 +1,4 @@
+import Bytes
 import COpenSSL
 
 /// What TLS connections to Redis or to the sentinels share: the trusted authorities and the client certificate.
@@ -32,6 +33,9 @@ public struct TLSClientContext: Sendable {
     /// OpenSSL's store of the trusted authorities.
     var authorities: OpaquePointer? { SSL_CTX_get_cert_store(context.pointer) }
 
+    /// Seconds until the client certificate expires; nil without one.
+    public var certificateSecondsLeft: Int? { context.certificateSecondsLeft }
+
     /// OpenSSL's name and version.
     static var libraryVersion: UnsafePointer<CChar> { OpenSSL_version(OPENSSL_VERSION) }
 
@@ -39,7 +43,9 @@ public struct TLSClientContext: Sendable {
     /// another name or does not verify.
     func connection(fd: Int32, serverName host: String) throws(IOError) -> TLSConnection {
         let (connection, ssl) = try context.connection(fd)
-        let name = serverName ?? host
+        let written: String = serverName ?? host
+        // RFC 6066, section 3, forbids a final dot.
+        let name: String = DomainName.canonical(written)
         guard let parameters = SSL_get0_param(ssl) else { throw TLSConnection.error("TLS") }
         if X509_VERIFY_PARAM_set1_ip_asc(parameters, name) != 1 {
             ERR_clear_error()
@@ -48,6 +54,8 @@ public struct TLSClientContext: Sendable {
             guard name.isEmpty || SSL_set1_host(ssl, name) == 1 && mg_ssl_set_server_name(ssl, name) == 1 else {
                 throw TLSConnection.error("TLS server name \(name)")
             }
+            // Some certificates have the dot all the same.
+            if written.count > name.count { SSL_add1_host(ssl, written) }
         }
         if !verifiesName {
             X509_VERIFY_PARAM_set1_host(parameters, nil, 0)

@@ -75,14 +75,23 @@ struct TLSContext: Sendable {
         guard SSL_CTX_use_certificate_chain_file(pointer, identity.certificateFile) == 1 else {
             throw TLSConnection.error("TLS certificate file \(identity.certificateFile)")
         }
-        guard SSL_CTX_use_PrivateKey_file(pointer, identity.keyFile, SSL_FILETYPE_PEM) == 1 else {
-            throw TLSConnection.error("TLS key file \(identity.keyFile)")
+        var isEncrypted: Int32 = 0
+        guard mg_ssl_use_key(pointer, identity.keyFile, &isEncrypted) == 1 else {
+            let error: IOError = TLSConnection.error("TLS key file \(identity.keyFile)")
+            let cure: String = "the key is encrypted, and Mastergate takes no passphrase; `openssl pkey -in KEY -out COPY` writes a copy without one"
+            throw isEncrypted == 0 ? error : IOError(error.operation, detail: cure)
         }
         // OpenSSL keeps a key of another type beside the certificate, without comparing them.
         guard SSL_CTX_check_private_key(pointer) == 1 else {
             ERR_clear_error()
             throw IOError("TLS key file \(identity.keyFile)", detail: "the key is of another type than the certificate; renew both together")
         }
+    }
+
+    /// Seconds until the own certificate expires, and negative afterwards; nil without one.
+    var certificateSecondsLeft: Int? {
+        let seconds = mg_ssl_certificate_seconds_left(pointer)
+        return seconds == .min ? nil : Int(seconds)
     }
 
     /// Returns a connection on `fd`, along with its OpenSSL object.

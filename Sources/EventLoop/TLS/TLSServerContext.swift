@@ -31,6 +31,8 @@ public struct TLSServerContext: Sendable {
     ) throws(IOError) {
         context = try TLSContext(TLS_server_method(), strength)
         self.handshakeTimeoutMilliseconds = handshakeTimeoutMilliseconds
+        // A client that closes its side so still gets its replies, as from Redis. Requests show by themselves whether they are whole.
+        mg_ssl_allow_bare_end(context.pointer)
         try context.show(identity)
         guard mg_ssl_keep_no_sessions(context.pointer) == 1 else { throw TLSConnection.error("TLS") }
         if offersHTTP2 { mg_ssl_offer_http2(context.pointer) }
@@ -44,10 +46,7 @@ public struct TLSServerContext: Sendable {
     }
 
     /// Seconds until the server certificate expires; negative once it has expired. Nil if unknown.
-    public var certificateSecondsLeft: Int? {
-        let seconds = mg_ssl_certificate_seconds_left(context.pointer)
-        return seconds == .min ? nil : Int(seconds)
-    }
+    public var certificateSecondsLeft: Int? { context.certificateSecondsLeft }
 
     /// Returns a server connection on `fd`.
     func connection(fd: Int32, client: SocketAddress) throws(IOError) -> TLSConnection {

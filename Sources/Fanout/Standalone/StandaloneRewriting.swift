@@ -17,6 +17,8 @@ struct StandaloneRewriting {
     let database: Int
     let protocolVersion: Int
 
+    private static let moveWithOption: String = "ERR wrong number of arguments for 'move' command"
+
     /// Returns nil if neither the request nor its reply changes.
     ///
     /// - Parameter known: the frame of a request whose first argument is its only key; otherwise nil.
@@ -29,6 +31,8 @@ struct StandaloneRewriting {
         }
         guard let frame = known ?? KeptRequest.frame(in: request) else { return nil }
         let name = request.extracting(frame.name)
+        // With other names for its key alone, it would reach a real database.
+        if frame.argumentCount > 3, ASCII.equalsIgnoringCase(name, "MOVE") { return ServerRequest(refusedWith: Self.moveWithOption) }
         if let command = StandaloneCommand(name),
             commands.table.traits(of: name, second: request.extracting(frame.second)).accepts(argumentCount: frame.argumentCount),
             let rewritten = rewritten(command, request, tagged)

@@ -7,7 +7,7 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
     case read
     /// Answered at once, without leaving state behind.
     case plain
-    /// SCAN, HSCAN, SSCAN and ZSCAN: reads whose cursors are valid on one server only (``ScanCursor``).
+    /// SCAN, HSCAN and the like: reads whose cursors are valid on one server only (``ScanCursor``).
     case scan
     /// INFO: a read whose reply must count the proxy's clients (``InformationReply``).
     case information
@@ -275,7 +275,8 @@ public final class CommandKinds {
         guard traits.firstKey > 0 || flags.contains(.movableKeys), !flags.isDisjoint(with: [.readOnly, .write]),
             flags.isDisjoint(with: [.admin, .pubSub])
         else { return .unknown }
-        if flags.contains(.blocking) || flags.contains(.noScript) || flags.contains(.module) && !flags.contains(.fast) { return .slow }
+        if flags.contains(.blocking) { return .blocking }
+        if flags.contains(.noScript) || flags.contains(.module) && !flags.contains(.fast) { return .slow }
         return traits.isReadOnly && !flags.contains(.mayReplicate) ? .read : .plain
     }
 
@@ -299,10 +300,9 @@ public final class CommandKinds {
     /// Returns whether `request`, a whole array of bulk strings, may block.
     func blocks(_ request: Span<UInt8>) -> Bool {
         var reader = ReplyReader()
-        guard case .array? = reader.next(in: request), case .bulkString(let name)? = reader.next(in: request),
-            let place = table.place(of: request.extracting(name), second: Span())
-        else { return false }
-        return kinds[place].blocks(request)
+        guard case .array? = reader.next(in: request), case .bulkString(let place)? = reader.next(in: request) else { return false }
+        let name: Span<UInt8> = request.extracting(place)
+        return (table.place(of: name, second: Span()).map { kinds[$0] } ?? learnedKind(name, second: Span()))?.blocks(request) == true
     }
 
     /// Returns whether any of the whole `requests` may change data. The last one may be incomplete, and counts as a write then.
@@ -354,13 +354,12 @@ public final class CommandKinds {
 
     /// Containers whose subcommands are about the server, not about the connection, except for those in ``special``.
     private static let plainContainers: Set<String> = [
-        "acl", "cluster", "command", "config", "function", "latency", "memory", "object", "pubsub", "slowlog", "xgroup", "xinfo",
+        "acl", "cluster", "command", "commandlog", "config", "function", "latency", "memory", "object", "pubsub", "slowlog", "xgroup", "xinfo",
     ]
 
     private static let special: [String: CommandKind] = [
-        "scan": .scan, "hscan": .scan, "sscan": .scan, "zscan": .scan, "info": .information,
+        "scan": .scan, "hscan": .scan, "sscan": .scan, "zscan": .scan, "phscan": .scan, "info": .information,
         "xread": .readBlocksWhenTold, "xreadgroup": .blocksWhenTold,
-        // Redis 7.0 does not flag these two as blocking, but they are.
         "wait": .waitsForReplicas, "waitaof": .waitsForReplicas,
         "multi": .multi, "exec": .exec, "discard": .discard, "watch": .watch, "unwatch": .unwatch,
         "subscribe": .subscribe, "unsubscribe": .unsubscribe, "psubscribe": .psubscribe, "punsubscribe": .punsubscribe,
@@ -375,6 +374,7 @@ public final class CommandKinds {
         // Plain on any other channel.
         "publish": .sentinelHello, "spublish": .sentinelHello,
         "config|set": .reconfigures, "acl|setuser": .reconfigures, "acl|deluser": .reconfigures, "acl|load": .reconfigures,
+        "acl|setrole": .reconfigures, "acl|delrole": .reconfigures,
         "module|load": .reconfigures, "module|loadex": .reconfigures, "module|unload": .reconfigures,
         "replicaof": .changesRole, "slaveof": .changesRole,
         // The client may kill itself.

@@ -52,6 +52,15 @@ public struct Pin {
         record.link.isMessageBegun = isMessageBegun
     }
 
+    /// Lets a command count as blocking that the server has described only after it was sent.
+    public func reviewUnknownCommand(_ kinds: CommandKinds) {
+        guard awaitedCount == 1, record.link.awaited.first == .unknown, !isInTransaction, let request = record.link.sent.firstRequest,
+            kinds.blocks(request.span)
+        else { return }
+        record.link.awaited.replaceFirst(.blocking)
+        record.link.sent.firstTurnedOutToBlock()
+    }
+
     /// Notes whether writes are paused. After a pause, the client stays behind it until the paused requests have their replies.
     ///
     /// - Parameter isOnlyForPause: whether the client returns to a shared link after its next reply. It stays behind the pause until then.

@@ -245,6 +245,8 @@ struct ExpectationQueue {
     /// Replaces the first expectation.
     mutating func replaceFirst(_ expectation: ReplyExpectation) {
         guard let first = entries.first else { return }
+        if first.expectation == .blocking { blockingCount -= 1 }
+        if expectation == .blocking { blockingCount += 1 }
         if first.count > 1 {
             entries.first = (first.expectation, first.count - 1)
             entries.putFirst([(expectation, 1)])

@@ -7,6 +7,7 @@ import RESP
 /// |---|---|
 /// | BLPOP, BRPOP, BZPOPMIN, BZPOPMAX, BLMOVE, BRPOPLPUSH | last, in seconds |
 /// | BLMPOP, BZMPOP | first, in seconds |
+/// | BZMOVE, BLMOVEM | fourth and fifth, in seconds |
 /// | XREAD, XREADGROUP | after BLOCK, in milliseconds |
 ///
 /// Source: https://redis.io/docs/latest/commands/?group=list and the pages of each.
@@ -15,7 +16,7 @@ public enum BlockingRequest {
     private static let millisecondsMin: Int = 2
 
     private static let timeStandsLast: [StaticString] = ["BLPOP", "BRPOP", "BZPOPMIN", "BZPOPMAX", "BLMOVE", "BRPOPLPUSH"]
-    private static let timeStandsFirst: [StaticString] = ["BLMPOP", "BZMPOP"]
+    private static let timePositions: [(name: StaticString, position: Int)] = [("BLMPOP", 1), ("BZMPOP", 1), ("BZMOVE", 4), ("BLMOVEM", 5)]
 
     /// The argument that has a command's timeout.
     struct Timeout {
@@ -31,11 +32,11 @@ public enum BlockingRequest {
         guard case .array(let count)? = reader.next(in: request), count > 2, let place = reader.nextBulkString(in: request) else { return nil }
         let name: Span<UInt8> = request.extracting(place)
         if ASCII.equalsIgnoringCase(name, "XREAD") || ASCII.equalsIgnoringCase(name, "XREADGROUP") { return blockOption(in: request, &reader) }
-        if timeStandsLast.contains(where: { ASCII.equalsIgnoringCase(name, $0) }) {
-            for _ in 2..<count { _ = reader.nextBulkString(in: request) }
-        } else if !timeStandsFirst.contains(where: { ASCII.equalsIgnoringCase(name, $0) }) {
+        let isLast: Bool = timeStandsLast.contains { ASCII.equalsIgnoringCase(name, $0) }
+        guard let position = isLast ? count - 1 : timePositions.first(where: { ASCII.equalsIgnoringCase(name, $0.name) })?.position else {
             return nil
         }
+        for _ in 1..<position { _ = reader.nextBulkString(in: request) }
         return nextArgument(in: request, &reader, isInSeconds: true)
     }
 

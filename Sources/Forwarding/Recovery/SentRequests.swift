@@ -6,7 +6,7 @@ import RESP
 /// There is one entry per awaited reply, oldest first. A request that does not fit into ``bytesMax`` is counted, but not kept.
 struct SentRequests: ~Copyable {
     struct Entry {
-        let kind: CommandKind
+        var kind: CommandKind
         /// The length of the request, kept or not.
         var byteCount: Int
         var isKept: Bool
@@ -103,6 +103,8 @@ struct SentRequests: ~Copyable {
 
     /// The kind of the command that is answered next; nil if none is awaited.
     var firstKind: CommandKind? { entries.first?.kind }
+
+    mutating func firstTurnedOutToBlock() { entries.first?.kind = .blocking }
 
     var firstSentAt: Int? { entries.first?.sentAt }
 

@@ -1,7 +1,7 @@
 import Bytes
 import RESP
 
-/// The cursors of SCAN, HSCAN, SSCAN and ZSCAN.
+/// The cursors of SCAN, HSCAN, SSCAN, ZSCAN and PHSCAN.
 ///
 /// Each server hashes with its own seed, so a cursor is meaningless to another one: a scan that continued there would silently
 /// miss keys. At a single master, clients get Redis's own cursors, and ``OpenScans`` knows who has issued them. In a cluster or across
@@ -76,8 +76,9 @@ public enum ScanCursor {
             _ = reader.next(in: request)
             _ = reader.next(in: request)
         } else if !ASCII.equalsIgnoringCase(request.extracting(name), "SCAN") {
-            guard case .bulkString(let key)? = reader.next(in: request) else { return nil }
-            subject = hash(of: [UInt8](request.extracting(key)))
+            guard let key = reader.nextBulkString(in: request) else { return nil }
+            let path: Range<Int>? = ASCII.equalsIgnoringCase(request.extracting(name), "PHSCAN") ? reader.nextBulkString(in: request) : nil
+            subject = hash(of: [UInt8](request.extracting(key.lowerBound..<(path ?? key).upperBound)))
         }
         guard case .bulkString(let place)? = reader.next(in: request), let given = number(request.extracting(place)) else { return nil }
         guard given <= markedMax else { return Position(subject: subject, cursor: given, mark: unmarked, place: place) }
@@ -115,12 +116,8 @@ public enum ScanCursor {
     /// Returns the request that begins the scan again; nil unless `request`, an array of bulk strings, continues one of a key.
     public static func restarted(_ request: Span<UInt8>) -> [UInt8]? {
         guard continuesScan(request) else { return nil }
-        var arguments = RequestArguments.all(of: request)
-        let isOfKey = ["HSCAN", "SSCAN", "ZSCAN"].contains { CommandWord.equals(arguments[0], $0) }
-        let position = isOfKey ? 2 : 1
-        guard arguments.count > position, isOfKey || CommandWord.equals(arguments[0], "SCAN") else { return nil }
-        arguments[position] = Array("0".utf8)
-        return CommandWriter.encode(arguments)
+        let name: [UInt8] = RequestArguments.all(of: request)[0]
+        return ["SCAN", "HSCAN", "SSCAN", "ZSCAN", "PHSCAN"].contains { CommandWord.equals(name, $0) } ? fromStart(request) : nil
     }
 
     /// Returns whether the cursor in `request`, an array of bulk strings, has a mark.

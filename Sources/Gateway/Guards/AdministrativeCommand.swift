@@ -3,14 +3,14 @@ import RESP
 
 /// The commands of Redis's ACL category `@admin`.
 enum AdministrativeCommand {
-    /// Those of servers that are newer than the table.
-    private static let newer: [StaticString] = ["COMMANDLOG", "HOTKEYS", "SENTINEL"]
     /// Newer servers add administrative subcommands to these, so an unknown one counts.
-    private static let containers: [StaticString] = ["ACL", "CLIENT", "CLUSTER", "CONFIG", "LATENCY", "MODULE", "SLOWLOG"]
+    private static let containers: [StaticString] = [
+        "ACL", "BACKUP", "CLIENT", "CLUSTER", "COMMANDLOG", "CONFIG", "HOTKEYS", "LATENCY", "MODULE", "SLOWLOG",
+    ]
 
     static func isNamed(_ name: Span<UInt8>, _ second: Span<UInt8>) -> Bool {
         guard let place: Int = CommandTable.standard.place(of: name, second: second) else {
-            return newer.contains { ASCII.equalsIgnoringCase(name, $0) }
+            return ASCII.equalsIgnoringCase(name, "SENTINEL")
         }
         if CommandTable.standard.isContainer(place) { return containers.contains { ASCII.equalsIgnoringCase(name, $0) } }
         // ROLE and LASTSAVE are in the category without having the flag.

@@ -14,11 +14,18 @@ public enum HostName {
     }
 
     /// Returns whether `host`, with or without a port, is one of `names`, which may have a port as well.
-    static func isNamed(_ host: Span<UInt8>, among names: [[UInt8]]) -> Bool {
-        let bare = host.extracting(0..<countWithoutPort(host))
-        for name in names where ASCII.equalsIgnoringCase(name.span, host) || ASCII.equalsIgnoringCase(name.span, bare) { return true }
+    public static func isNamed(_ host: Span<UInt8>, among names: [[UInt8]]) -> Bool {
+        let bare: Span<UInt8> = host.extracting(0..<bareCount(host))
+        let port: Span<UInt8> = host.extracting(droppingFirst: countWithoutPort(host))
+        for name in names where ASCII.equalsIgnoringCase(name.span.extracting(0..<bareCount(name.span)), bare) {
+            let wanted: Span<UInt8> = name.span.extracting(droppingFirst: countWithoutPort(name.span))
+            if wanted.isEmpty || wanted.isEqual(to: port) { return true }
+        }
         return false
     }
+
+    /// Returns the length of `host` without its port and a final dot.
+    static func bareCount(_ host: Span<UInt8>) -> Int { DomainName.countWithoutFinalDot(host.extracting(0..<countWithoutPort(host))) }
 
     /// Returns whether `host` is a name that nobody else can point at this machine through the DNS: an address, or `localhost`
     /// and names below it.
@@ -32,7 +39,7 @@ public enum HostName {
             guard bare.count > 2, bare[bare.count - 1] == UInt8(ascii: "]") else { return false }
             return isAddress(bare.extracting(1..<(bare.count - 1)))
         }
-        let end = bare.count > 1 && bare[bare.count - 1] == UInt8(ascii: ".") ? bare.count - 1 : bare.count
+        let end = DomainName.countWithoutFinalDot(bare)
         guard let dot = ByteSearch.firstIndex(of: UInt8(ascii: "."), in: bare.extracting(0..<end)) else {
             let name = bare.extracting(0..<end)
             return ASCII.equalsIgnoringCase(name, "localhost") || (ByteSearch.firstIndex(of: UInt8(ascii: ":"), in: name) == nil && allowsOneLabel())
@@ -46,8 +53,7 @@ public enum HostName {
     /// Does the same for clients on other machines, which also know the names of a Kubernetes cluster and of private networks.
     public static func isPrivate(_ host: Span<UInt8>, allowsOneLabel: Bool) -> Bool {
         if isLocal(host, allowsOneLabel: allowsOneLabel) { return true }
-        var name = host.extracting(0..<countWithoutPort(host))
-        if name.count > 0, name[name.count - 1] == UInt8(ascii: ".") { name = name.extracting(droppingLast: 1) }
+        let name = host.extracting(0..<bareCount(host))
         for suffix in privateSuffixes where ASCII.equalsIgnoringCase(name.extracting(last: suffix.utf8CodeUnitCount), suffix) { return true }
         return false
     }
@@ -80,7 +86,7 @@ public enum HostName {
     }
 
     /// Returns the length of `host` without its port: digits after the last colon. The colons of an IPv6 address are in brackets.
-    static func countWithoutPort(_ host: Span<UInt8>) -> Int {
+    private static func countWithoutPort(_ host: Span<UInt8>) -> Int {
         var end = host.count
         while end > 0, ASCII.isDigit(host[end - 1]) { end -= 1 }
         return end > 0 && host[end - 1] == UInt8(ascii: ":") ? end - 1 : host.count

@@ -17,7 +17,7 @@ public final class ServiceNames: Sendable {
         var buckets = [[Entry]](repeating: [], count: 2 << (Int.bitWidth - names.count.leadingZeroBitCount))
         for (name, service) in names {
             let whole = Array(name.utf8)
-            let bytes = Array(whole.prefix(Self.bareCount(whole.span)))
+            let bytes = Array(whole.prefix(HostName.bareCount(whole.span)))
             guard !bytes.isEmpty else { continue }
             buckets[Int(truncatingIfNeeded: Self.hash(bytes.span)) & (buckets.count - 1)].append(Entry(name: bytes, service: service))
         }
@@ -26,16 +26,10 @@ public final class ServiceNames: Sendable {
 
     /// Returns the number of the service that goes by `host`, which may have a port and a final dot; nil if none does.
     public func service(of host: Span<UInt8>) -> Int? {
-        let name = host.extracting(0..<Self.bareCount(host))
+        let name = host.extracting(0..<HostName.bareCount(host))
         let candidates = buckets[Int(truncatingIfNeeded: Self.hash(name)) & (buckets.count - 1)]
         for candidate in candidates where ASCII.equalsIgnoringCase(candidate.name.span, name) { return candidate.service }
         return nil
-    }
-
-    /// Returns the length of a host without its port and a final dot.
-    private static func bareCount(_ host: Span<UInt8>) -> Int {
-        let end = HostName.countWithoutPort(host)
-        return end > 1 && host[end - 1] == UInt8(ascii: ".") ? end - 1 : end
     }
 
     /// FNV-1a without regard to letter case. The names come from the configuration, so nobody can make them collide.

@@ -26,6 +26,7 @@ package enum StatusDocument {
         let machine = facts.machine.isEmpty ? "" : " on \(HTMLText.escaped(facts.machine))"
         html += "<p class=\"meta\">Mastergate \(HTMLText.escaped(facts.version))\(machine), up \(HTMLText.escaped(facts.uptime))</p>"
         html += "<p class=\"meta wide\">\(facts.listeners.map(HTMLText.escaped).joined(separator: " · "))</p></header>"
+        html += facts.formerProcesses.map { "<p class=\"meta\">\(HTMLText.escaped($0))</p>" } ?? ""
         html += findings.html
         for master in facts.masters { html += PoolSection(pool: master, now: facts.now).html }
         html += TrafficSection(facts: facts).html

@@ -32,6 +32,9 @@ final class AdminConnection: StreamSocketDelegate {
     /// Whether the client has closed its side.
     private var hasEnded = false
     private var isStreaming = false
+    private var hasAnswered: Bool = false
+    /// Whether the next answer is the last.
+    private var isRetired: Bool = false
     private var deadline: LoopTimer?
     private var hasRequestBegun = false
     /// When it last became idle, as counted by ``AdminEndpoint/nextTurn()``.
@@ -81,6 +84,12 @@ final class AdminConnection: StreamSocketDelegate {
         guard !hasRequestBegun, !isAnswering, !isStreaming else { return }
         hasRequestBegun = true
         deadline = LoopTimer(loop, milliseconds: Self.requestMilliseconds) { [unowned self] in leave() }
+    }
+
+    /// Ends the connection as soon as its client can be expected to open another one: after an answer, and between two requests.
+    func retire() {
+        isRetired = true
+        if isStreaming || hasAnswered && !isAnswering && input.isEmpty { leave() }
     }
 
     var isOpen: Bool { socket != nil }
@@ -181,8 +190,9 @@ final class AdminConnection: StreamSocketDelegate {
         let answer = { [weak self] (page: AdminPage) in
             guard let self else { return }
             isAnswering = false
+            hasAnswered = true
             becameIdle()
-            send(page, keepAlive: head.keepAlive, isHead: head.method == .head)
+            send(page, keepAlive: head.keepAlive && !isRetired, isHead: head.method == .head)
             serve()
         }
         guard isKnown else { return answerProbe(request, answer) }
@@ -251,9 +261,10 @@ final class AdminConnection: StreamSocketDelegate {
             console.answer(arguments, endpoint) { [weak self] reply in
                 guard let self else { return }
                 isAnswering = false
+                hasAnswered = true
                 becameIdle()
                 socket?.send(reply.bytes)
-                if reply.isLast { leave() } else { serve() }
+                if reply.isLast || isRetired { leave() } else { serve() }
             }
         }
         return true
@@ -268,6 +279,7 @@ final class AdminConnection: StreamSocketDelegate {
         let head =
             "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nCache-Control: no-store\r\nCross-Origin-Resource-Policy: same-origin\r\nConnection: close\r\n\r\nretry: 2000\n\n"
         socket?.send(Array(head.utf8))
+        if isRetired { leave() }
     }
 
     /// Sends an event if the client has asked for them.

@@ -121,7 +121,7 @@ final class AdminConsole {
         let control = endpoint.control
         switch name {
         case "HELP": say(.array(Self.help.map { .simpleString($0) }))
-        case "STATUS": StatusFacts.collect(control) { say(Self.text(StatusText.text(control, $0.report))) }
+        case "STATUS": StatusFacts.collect(control) { say(Self.text(StatusText.text(control, $0))) }
         case _ where Self.questions[name] != nil:
             StatusFacts.collect(control) { facts in
                 let tables = facts.report.tables.filter { Self.questions[name]?.contains($0.id) == true }

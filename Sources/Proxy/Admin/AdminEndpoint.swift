@@ -53,10 +53,11 @@ final class AdminEndpoint {
         connections[ObjectIdentifier(connection)] = connection
     }
 
-    /// Accepts no more connections. The existing ones are still served.
-    func stopListening() {
+    /// Leaves the port to the successor. Prometheus and balancers keep their connections, and would go on seeing this process.
+    func retire() {
         listeners = []
         sockets = []
+        for connection in Array(connections.values) { connection.retire() }
     }
 
     private func statusChanged() { for connection in connections.values { connection.statusChanged() } }
@@ -108,7 +109,7 @@ final class AdminEndpoint {
             guard parameters["holding"] == "ok" else { return done(readiness(of: pool)) }
             Readiness.findHoldingPools(control) { [self] in done(readiness(of: pool, holding: $0)) }
         case "/status" where query == "format=text":
-            StatusFacts.collect(control) { [control] in done(AdminPage(status: 200, text: StatusText.text(control, $0.report))) }
+            StatusFacts.collect(control) { [control] in done(AdminPage(status: 200, text: StatusText.text(control, $0))) }
         case "/status":
             done(AdminPage(status: 200, contentType: "application/json", text: StatusPage.json(control)))
         case "/metrics":

@@ -12,8 +12,6 @@ enum AdminHosts {
         guard let endpoint = Endpoint(host, defaultPort: 80) else { return false }
         // Prometheus uses names without a dot in container networks.
         if endpoint.address != nil || Gateway.HostName.isPrivate(Array(host.utf8).span, allowsOneLabel: !isBrowser) { return true }
-        var name = endpoint.host.lowercased()
-        if name.hasSuffix(".") { name.removeLast() }
-        return configured.contains { $0.lowercased() == name || $0.lowercased() == host.lowercased() }
+        return Gateway.HostName.isNamed(Array(host.utf8).span, among: configured.map { Array($0.utf8) })
     }
 }

@@ -41,10 +41,10 @@ enum MetricsPage {
     }
 
     private static func appendCertificates(_ tls: TLSContexts, to page: inout PrometheusText) {
-        let left = Front.allCases.compactMap { front in tls[front]?.certificateSecondsLeft.map { (front, $0) } }
+        let left = Front.allCases.compactMap { front in tls[front]?.certificateSecondsLeft.map { (front.name, $0) } } + tls.clientCertificatesLeft
         let name = "mastergate_certificate_remaining_seconds"
-        page.metric(name, .gauge, "Seconds until the certificate for clients expires.")
-        for (front, seconds) in left { page.sample(name, labels: [("front", front.name)], seconds) }
+        page.metric(name, .gauge, "Seconds until a certificate of Mastergate expires: for clients, for Redis or for the sentinels.")
+        for (front, seconds) in left { page.sample(name, labels: [("front", front)], seconds) }
     }
 
     private static func appendServerCertificates(_ control: ControlPlane, to page: inout PrometheusText) {

@@ -11,7 +11,15 @@ extension StatusFacts {
     static func collect(_ control: ControlPlane, _ done: @escaping (StatusFacts) -> Void) {
         let pools = control.pools.current
         var nodes = [[NodeFacts]?](repeating: nil, count: pools.count)
-        let askLoops = { control.askLoops(\.facts) { done(StatusFacts(control, $0, nodes: nodes.flatMap { $0 ?? [] })) } }
+        let askLoops = {
+            control.former.describe { former in
+                control.askLoops(\.facts) { loops in
+                    var facts: StatusFacts = StatusFacts(control, loops, nodes: nodes.flatMap { $0 ?? [] })
+                    facts.formerProcesses = former.map { "Since an upgrade, \($0). The figures here and the metrics leave those out." }
+                    done(facts)
+                }
+            }
+        }
         if pools.isEmpty { askLoops() }
         for (index, pool) in pools.enumerated() {
             pool.survey.ask(pool) { facts in

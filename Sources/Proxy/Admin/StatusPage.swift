@@ -17,6 +17,7 @@ enum StatusPage {
         page.add([
             "state": facts.state.rawValue, "state_text": facts.stateText, "version": facts.version, "connections": connections,
             "traffic_step_ms": TrafficHistory.stepMilliseconds, "traffic": traffic, "problems": problems, "configuration": facts.configuration,
+            "former_processes": facts.formerProcesses,
         ])
         for table in facts.report.tables {
             page.members[table.id] = table.rows.map { JSONObject(zip(table.columns, $0).map { ($0.id, value(of: $1)) }) }

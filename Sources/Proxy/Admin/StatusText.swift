@@ -8,10 +8,11 @@ import Watch
 
 /// The state of the watch as text for people, as printed by `mastergate status`.
 enum StatusText {
-    static func text(_ control: ControlPlane, _ report: OperatorReport) -> String {
+    static func text(_ control: ControlPlane, _ facts: StatusFacts) -> String {
         let now = MonotonicClock.wallMilliseconds()
         let findings = control.health.findings
         var lines = ["mastergate: \(Readiness.problem(control) ?? Readiness.text(despite: findings))"]
+        if let former = facts.formerProcesses { lines.append(VisibleText.escaped(former, keepingLines: false)) }
         for pool in control.pools.current {
             let topology = pool.watch.topology
             lines.append("")
@@ -34,7 +35,7 @@ enum StatusText {
             }
         }
         if !findings.isEmpty { lines += [""] + FindingText.lines(findings) }
-        for table in report.tables where !table.rows.isEmpty { lines += [""] + Self.lines(table) }
+        for table in facts.report.tables where !table.rows.isEmpty { lines += [""] + Self.lines(table) }
         return lines.joined(separator: "\n") + "\n"
     }
 

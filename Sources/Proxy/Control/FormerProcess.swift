@@ -40,5 +40,13 @@ final class FormerProcess {
         channel.send(ProcessOrder.Message(number: lastNumber, word: order.rawValue, rest: pool).text)
     }
 
+    /// Passes on which former processes still serve whom; nil if there is none.
+    func describe(_ done: @escaping (String?) -> Void) {
+        give(.describe) { [unowned self] answer in
+            guard let process, isRunning else { return done(nil) }
+            done(answer.inFlight > 0 ? answer.problem : "the former process \(process.processID) still serves clients")
+        }
+    }
+
     private func answered(_ number: Int, _ answer: ProcessOrder.Answer) { awaited.removeValue(forKey: number)?.done(answer) }
 }

@@ -5,6 +5,8 @@
 enum ProcessOrder: String {
     /// Does nothing, and so shows whether all former processes take orders.
     case check
+    /// Tells of its clients in place of a problem, with a count of 1.
+    case describe
     case pause, resume
     case faultsOn, faultsOff
     /// Reads the files again, although no setting has changed.
@@ -33,7 +35,13 @@ enum ProcessOrder: String {
     }
 
     /// How long the answer may take. A reload may wait for replies, and then for connections to end.
-    var limitMilliseconds: Int { self == .pause || self == .reload ? 25_000 : 5000 }
+    var limitMilliseconds: Int {
+        switch self {
+        case .pause, .reload: 25_000
+        case .describe: 500
+        default: 5000
+        }
+    }
 }
 
 extension ProcessOrder.Message {

@@ -1,4 +1,5 @@
 import EventLoop
+import Observability
 
 /// Carries out the orders of the process that has replaced this one.
 final class SuccessorOrders {
@@ -22,6 +23,7 @@ final class SuccessorOrders {
         }
         switch order {
         case .check: control.former.give(.check, answer)
+        case .describe: describe(answer)
         case .pause: control.pauseAllProcesses(message.rest, answer)
         case .resume: control.resume(message.rest, answer)
         case .faultsOn, .faultsOff: control.injectFaults(order == .faultsOn) { _, outcome in answer(outcome) }
@@ -29,6 +31,20 @@ final class SuccessorOrders {
         case .reload: reload(answer)
         case .hold, .release: control.holdForFailover(message.rest, isHeld: order == .hold, answer)
         case .leave: control.beginDrain()
+        }
+    }
+
+    private func describe(_ answer: @escaping FormerProcess.Done) {
+        control.askLoops(\.facts) { [control] loops in
+            let connections = control.sum(loops.map(\.counters)).connections
+            let traffic: TrafficFindings = loops.reduce(into: TrafficFindings()) { $0.add($1.traffic) }
+            let noisiest: [ClientName] = ClientRanking.leading(traffic.ranking.clients.map { ($0, $1) }).prefix(3).map(\.0)
+            let names: [String] = noisiest.map { $0.name.isEmpty ? $0.address : "\($0.name.prefix(100)) at \($0.address)" }
+            let count: String = CountText.text(connections[.resp] + connections[.http], "client")
+            let own: String =
+                "the former process \(ProcessIdentity.processID) still serves \(count)"
+                + (names.isEmpty ? "" : " (noisiest: \(CountText.list(names)))")
+            control.former.describe { answer(ProcessOrder.Answer(inFlight: 1, problem: own + ($0.map { "; \($0)" } ?? ""))) }
         }
     }
 

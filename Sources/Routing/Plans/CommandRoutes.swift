@@ -130,7 +130,8 @@ public final class CommandRoutes: Sendable {
     /// Cursors belong to the server that gave them, scripts may be missing on a replica, and the others tell of the server's own memory.
     private static func isForReplicas(_ name: String, _ traits: CommandTraits) -> Bool {
         guard traits.isReadOnly, !traits.flags.contains(.blocking), traits.firstKey > 0 || traits.flags.contains(.movableKeys) else { return false }
-        return !["hscan", "sscan", "zscan", "touch", "evalsha_ro"].contains(name) && !name.contains("|")
+        let hasCursor: Bool = name.hasSuffix("scan") && traits.flags.contains(.nondeterministic)
+        return !hasCursor && !["touch", "evalsha_ro"].contains(name) && !name.contains("|")
     }
 
     private static func route(_ traits: CommandTraits) -> CommandRoute {
@@ -186,19 +187,20 @@ public final class CommandRoutes: Sendable {
 
     private static let corrections: [String: CommandRoute] = [
         // Not atomic over several slots, so it must stay in one.
-        "msetnx": .keys,
+        "msetnx": .keys, "msetex": .keys,
+        // A client's own links get these when they are opened.
+        "client|setname": .oneMaster, "client|setinfo": .oneMaster,
         "ping": .oneMaster, "role": .everyPresent(.role), "randomkey": .everyMaster(.any), "info": .everyPresent(.information), "scan": .oneMaster,
         "wait": .everyMaster(.least),
         "waitaof": .everyMaster(.least), "lastsave": .everyMaster(.least), "save": .everyMaster(.succeeded), "bgsave": .everyMaster(.succeeded),
         "bgrewriteaof": .everyMaster(.succeeded), "slowlog|get": .everyPresent(.slowLog), "slowlog|len": .everyPresent(.slowLogLength),
-        "slowlog|reset": .everyNode(.succeeded), "latency|reset": .everyNode(.sum),
+        "slowlog|reset": .everyNode(.succeeded),
         "latency|history": .everyNode(.byTime), "latency|latest": .everyNode(.latestEvents), "latency|doctor": .oneMaster,
         "latency|graph": .oneMaster,
         "latency|histogram": .everyPresent(.histograms), "memory|doctor": .oneMaster, "memory|malloc-stats": .oneMaster,
         "memory|stats": .everyPresent(.memory),
-        "function|stats": .oneMaster, "config|resetstat": .everyNode(.succeeded), "config|rewrite": .everyNode(.succeeded),
-        "acl|setuser": .everyNode(.succeeded), "acl|deluser": .everyNode(.succeeded), "acl|load": .everyNode(.succeeded),
-        "acl|save": .everyNode(.succeeded), "script|load": .everyPresent(.succeeded), "script|exists": .everyPresent(.everywhere),
+        "function|stats": .oneMaster, "acl|load": .everyNode(.succeeded), "script|load": .everyPresent(.succeeded),
+        "script|exists": .everyPresent(.everywhere),
         "script|flush": .everyMaster(.succeeded),
         "publish": .channelMaster, "spublish": .firstArgument, "pubsub|channels": .channelMaster, "pubsub|numsub": .channelMaster,
         "pubsub|numpat": .channelMaster, "pubsub|shardchannels": .everyPresent(.joined), "pubsub|shardnumsub": .everyPresent(.pairs),

@@ -113,7 +113,7 @@ struct SettingsValidation {
     private mutating func checkServiceNames() {
         var owners: [String: String] = [:]
         for service in settings.services {
-            let names = service.names.map { $0.lowercased() }
+            let names = service.names.map(DomainName.canonical)
             let twin = names.lazy.compactMap { owners[$0] }.first
             for name in names where owners[name] == nil { owners[name] = service.name }
             guard let twin, !resolved.keys(.services, service.name).isEmpty, !resolved.documentedServices.contains(service.name) else { continue }

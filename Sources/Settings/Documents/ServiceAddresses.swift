@@ -102,8 +102,7 @@ enum HostName {
 
     /// Returns the full name of a host, in lower case, as seen from `namespace`. A name that is none of a service stays as it is.
     static func full(_ given: String, namespace: String) -> String {
-        var host = given.lowercased()
-        if host.hasSuffix(".") { host.removeLast() }
+        let host: String = DomainName.canonical(given)
         if host.hasSuffix(".svc") { return host + ".cluster.local" }
         return host.contains(".") ? host : "\(host).\(namespace)\(domain)"
     }

@@ -13,7 +13,7 @@ extension SettingKey {
     package static let listenMaxBulk = SettingKey(
         "listen.max_bulk", .size(1024...SettingBounds.sizeMax), default: "512mb", isReloadable: true, "The longest argument of a command")
     package static let listenMaxArguments = SettingKey(
-        "listen.max_arguments", .integer(1...16_777_216), default: "1048576", isReloadable: true, "The most arguments of a command")
+        "listen.max_arguments", .integer(1...Int(Int32.max)), default: "2147483647", isReloadable: true, "The most arguments of a command")
     package static let listenMaxInline = SettingKey(
         "listen.max_inline", .size(64...1 << 20), default: "64kb", isReloadable: true, "The longest inline command")
     package static let listenMaxRequestBeforeAuth = SettingKey(

@@ -62,7 +62,7 @@ enum AddressDoubts {
 
     /// The last label of a name is never a number (RFC 1123, section 2.1).
     private static func isPossibleName(_ host: String) -> Bool {
-        let labels: [Substring] = host.dropLast(host.hasSuffix(".") ? 1 : 0).split(separator: ".", omittingEmptySubsequences: false)
+        let labels: [Substring] = DomainName.canonical(host).split(separator: ".", omittingEmptySubsequences: false)
         let endsInNumber: Bool = labels.last?.utf8.allSatisfy(ASCII.isDigit) ?? false
         return WebName.isHost(host) && !labels.contains(where: \.isEmpty) && !endsInNumber
     }

@@ -21,7 +21,7 @@ package struct AddressMap: Sendable, Equatable {
     }
 
     private static func canonical(_ endpoint: Endpoint) -> Endpoint {
-        Endpoint(host: endpoint.address?.description ?? endpoint.host.lowercased(), port: endpoint.port)
+        Endpoint(host: endpoint.address?.description ?? DomainName.canonical(endpoint.host), port: endpoint.port)
     }
 
     /// Returns where to connect. An entry for the whole address wins over one for its host.

@@ -1,3 +1,4 @@
+import Bytes
 import Cache
 import Forwarding
 import RESP
@@ -16,14 +17,21 @@ final class ChangeListener {
     /// When a server that has refused to report is asked again.
     private static let refusalMilliseconds = 10_000
 
+    private enum Awaited {
+        case agreement
+        case signOfLife
+        /// Whether the listening user may read a key that the user with this identity has read.
+        case rightToKey(identity: Int)
+    }
+
+    private unowned let pool: UpstreamPool
     private let link: PersistentLink
+    private var awaited: FirstInFirstOut<Awaited> = FirstInFirstOut()
     private let replyTimeoutMilliseconds: Int
     private(set) var isListening = false
     private var isStarted = false
     private var askedAt = 0
     private var isAwaited = false
-    /// Whether the next reply is the one to the request for reports.
-    private var isAgreementAwaited = false
     private var isRefused = false
     private var unreported = UnreportedChanges()
 
@@ -32,33 +40,42 @@ final class ChangeListener {
     ///   - changed: gets the name of each changed key; nil if all may have changed.
     ///   - ended: is called when changes may be missed from now on.
     ///   - refused: gets the error of a server that does not report changes.
+    ///   - missesKey: gets the identity of a user who has read a key whose changes are not reported.
     init(
         _ pool: UpstreamPool, _ context: LoopContext, request: [UInt8], changed: @escaping (Span<UInt8>?) -> Void, ended: @escaping () -> Void,
-        refused: @escaping (String) -> Void
+        refused: @escaping (String) -> Void, missesKey: @escaping (_ identity: Int) -> Void
     ) {
+        self.pool = pool
         link = PersistentLink(pool, context, state: SessionState(protocolVersion: 3))
         replyTimeoutMilliseconds = pool.settings.replyTimeoutMilliseconds ?? .max
         link.greeting = { [unowned self] in
-            (askedAt, isAwaited, isAgreementAwaited, isRefused) = (context.loop.nowMilliseconds, true, true, false)
+            (askedAt, isAwaited, isRefused) = (context.loop.nowMilliseconds, true, false)
+            awaited = FirstInFirstOut()
+            awaited.append(.agreement)
+            awaited.append(.signOfLife)
             unreported = UnreportedChanges()
             return request + unreported.question
         }
         link.received = { [unowned self] message in
             guard message.count > 0, message[0] != UInt8(ascii: ">") else { return Self.read(message, changed) }
-            guard isAgreementAwaited else {
+            let answered: Awaited? = awaited.first
+            if answered != nil { awaited.dropFirst() }
+            switch answered {
+            case .agreement:
+                isRefused = message[0] == UInt8(ascii: "-")
+                if isRefused { refused(message.withUnsafeBytes { String(decoding: $0.dropFirst().dropLast(2), as: UTF8.self) }) }
+            case .signOfLife:
                 (isAwaited, isListening) = (false, !isRefused)
                 if unreported.hasHappened(by: message) { changed(nil) }
-                return
+            case .rightToKey(let identity): if message.begins(with: "-NOPERM") { missesKey(identity) }
+            case nil: break
             }
-            isAgreementAwaited = false
-            isRefused = message[0] == UInt8(ascii: "-")
-            if isRefused { refused(message.withUnsafeBytes { String(decoding: $0.dropFirst().dropLast(2), as: UTF8.self) }) }
         }
         link.lost = { [unowned self] in
             isListening = false
             ended()
         }
-        link.chanceToLogIn = { [unowned self] in isAwaited ? .afterReplies : .now() }
+        link.chanceToLogIn = { [unowned self] in awaited.isEmpty ? .now() : .afterReplies }
         link.gaveUp = { [unowned self] in isStarted = false }
     }
 
@@ -72,6 +89,14 @@ final class ChangeListener {
             guard let key = reader.nextBulkString(in: message) else { return changed(nil) }
             changed(message.extracting(key))
         }
+    }
+
+    /// Makes sure that the changes of `key` are reported, which another user is about to read. If they are not, that becomes known as fast as
+    /// a change would.
+    func checkRight(to key: Span<UInt8>, readBy identity: Int) {
+        guard identity != 0, !pool.greetings.reportsUnreadableKeys else { return }
+        awaited.append(.rightToKey(identity: identity))
+        link.send(OwnCommand.encode("PTTL", [[UInt8](key)]))
     }
 
     /// Keeps the link open, and checks that the server still answers. Returns false if it does not: then changes may have been missed.
@@ -93,6 +118,7 @@ final class ChangeListener {
         }
         if !isRefused, !isAwaited, now - askedAt >= Self.questionMilliseconds {
             (askedAt, isAwaited) = (now, true)
+            awaited.append(.signOfLife)
             link.send(unreported.question)
         }
         return true

@@ -31,6 +31,8 @@ public final class HotKeys {
     /// By the number of the master's pool.
     private var listeners: [Int: ChangeListener] = [:]
     private var isInformed = false
+    /// The users who read keys whose changes Redis does not report to the proxy's own user.
+    private var unreportedIdentities: Set<Int> = []
 
     init(_ keys: CachedKeys, _ pool: UpstreamPool, _ context: LoopContext) {
         (self.keys, self.pool, self.context) = (keys, pool, context)
@@ -60,13 +62,16 @@ public final class HotKeys {
 
     @inline(never)
     private func read(_ request: Span<UInt8>, _ frame: RequestFrame, _ state: SessionState, for client: RequestLedger.Owner) -> Answer {
-        guard let key = keys.key(of: request, frame) else { return .ask }
+        guard !unreportedIdentities.contains(state.identity), let key = keys.key(of: request, frame) else { return .ask }
         switch cache.read(request, key: key, state, for: client, now: context.loop.nowMilliseconds) {
         case .reply(let reply, let age): return .reply(reply, age: age)
         case .ask: return .ask
         case .wait: return .wait
         case .fetch(let number):
-            if source(of: request.extracting(key), state.shared, at: pool).flatMap(fetcher)?.fetch(number, request, key: key) == true {
+            if let source = source(of: request.extracting(key), state.shared, at: pool),
+                fetcher(for: source)?.fetch(number, request, key: key) == true
+            {
+                listeners[source.master]?.checkRight(to: request.extracting(key), readBy: state.identity)
                 // It reaches Redis, though on a link that no client owns.
                 request.withUnsafeBytes { context.offer($0, count: 1, of: client) }
                 return .wait
@@ -112,7 +117,10 @@ public final class HotKeys {
     func loopWatches(_ keys: WatchedKeys?) { cache.watched = keys }
 
     /// Forgets everything: what has changed since may not be known.
-    private func forgetAll() { cache.forgetAll() }
+    private func forgetAll() {
+        cache.forgetAll()
+        unreportedIdentities = []
+    }
 
     /// Looks after the listeners.
     func sweep(now: Int) {
@@ -143,6 +151,12 @@ public final class HotKeys {
             update()
         } refused: { [unowned self] words in
             context.boundReached("cache", "Redis does not report changes, so nothing is answered from memory", ["error": "\(words)"])
+        } missesKey: { [unowned self] identity in
+            guard unreportedIdentities.insert(identity).inserted else { return }
+            cache.forgetAll()
+            context.boundReached(
+                "cache", "Redis reports no changes of keys that redis.user may not read, so their readers get no answers from memory",
+                ["fix": "give that user +pttl, and a pattern such as %R~config:* for each of cache.keys"])
         }
     }
 

@@ -5,14 +5,15 @@ import Observability
 import RESP
 
 /// Reads keys for all clients that wait for them, over the link that clients of the same kind share. After each read, it asks how long the
-/// key lives, and the fields of a hash.
+/// key lives, and its fields or members.
 final class KeyFetcher: FrontConnection {
     private struct Reading {
         let number: Int
         /// Nil until the reply is complete.
         var value: Value?
-        /// The read, if it is of a hash whose fields can expire.
-        var hashRead: [UInt8]?
+        /// Nil unless the read is of fields or members.
+        let fields: FieldExpiry?
+        var namesFields: Bool = false
         /// How long the key lives, once the answer about its fields is all that is missing.
         var keyExpiry: KeyCache.Expiry?
     }
@@ -23,8 +24,6 @@ final class KeyFetcher: FrontConnection {
     }
 
     let pool: UpstreamPool
-    /// Whether the master has said that it does not know HPTTL.
-    private var lacksFieldExpiry = false
     private let context: LoopContext
     private let state: SessionState
     private let valueBytesMax: Int
@@ -59,7 +58,7 @@ final class KeyFetcher: FrontConnection {
         CommandWriter.appendHead(argumentCount: 2, to: &requests)
         requests.append("$4\r\nPTTL\r\n" as StaticString)
         request.extracting(key).withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &requests) }
-        awaited.append(Reading(number: number, hashRead: !lacksFieldExpiry && FieldExpiry.concerns(request) ? [UInt8](request) : nil))
+        awaited.append(Reading(number: number, fields: FieldExpiry(request)))
         requests.withUnsafeBytes { link.submit($0, count: 2, for: owner) }
         return true
     }
@@ -113,8 +112,12 @@ final class KeyFetcher: FrontConnection {
         var reader = ReplyReader()
         if let ofKey = reading.keyExpiry, case .reply(let text) = value {
             let answer = ReplyValue(reply.span, reader: &reader)
-            if case .error(let words)? = answer, words.hasPrefix("ERR unknown command") { lacksFieldExpiry = true }
-            return done(reading.number, text, lacksFieldExpiry ? ofKey : answer.flatMap { FieldExpiry.earliest(ofKey, $0) }, false)
+            if answer?.errorText?.hasPrefix("ERR unknown command") == true, let command = reading.fields?.command {
+                pool.greetings.knownCommands[command] = false
+                return done(reading.number, text, ofKey, false)
+            }
+            if answer?.elements != nil, let command = reading.fields?.command { pool.greetings.knownCommands[command] = true }
+            return done(reading.number, text, reading.namesFields ? answer.flatMap { FieldExpiry.earliest(ofKey, $0) } : nil, false)
         }
         let expiry: KeyCache.Expiry? =
             switch reader.next(in: reply.span) {
@@ -125,20 +128,15 @@ final class KeyFetcher: FrontConnection {
             default: nil
             }
         guard case .reply(let text) = value else { return done(reading.number, nil, expiry, false) }
-        guard let request = reading.hashRead, let expiry, mayExpireFields else { return done(reading.number, text, expiry, false) }
-        switch FieldExpiry.verdict(on: request, reply: text) {
-        case .unaffected: done(reading.number, text, expiry, false)
-        case .ask(let question) where link?.isAccepting == true:
-            reading.keyExpiry = expiry
-            awaited.append(reading)
-            question.withUnsafeBytes { link?.submit($0, count: 1, for: owner) }
-        case .ask, .unknown: done(reading.number, text, nil, false)
+        let isKnown: Bool? = reading.fields.flatMap { pool.greetings.knownCommands[$0.command] }
+        guard let expiry, isKnown != false, let question = reading.fields?.question(about: text) else {
+            return done(reading.number, text, expiry, false)
         }
-    }
-
-    private var mayExpireFields: Bool {
-        let facts = pool.greetings.told(protocolVersion: 2) ?? pool.greetings.told(protocolVersion: 3)
-        return facts.flatMap(ServerVersion.init).map { $0 >= FieldExpiry.firstVersion } ?? false
+        guard question.namesFields || isKnown == nil, link?.isAccepting == true else { return done(reading.number, text, nil, false) }
+        reading.keyExpiry = expiry
+        reading.namesFields = question.namesFields
+        awaited.append(reading)
+        question.request.withUnsafeBytes { link?.submit($0, count: 1, for: owner) }
     }
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) { if link === self.link { giveUp() } }

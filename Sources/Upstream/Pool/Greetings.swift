@@ -7,6 +7,10 @@ public final class Greetings {
     private var facts: [Int: ServerFacts] = [:]
     /// When a client last changed the server's configuration, in monotonic milliseconds.
     private var reconfiguredAt = Int.min
+    /// Whether the server knows a command, as far as its answers have shown. A version proves nothing.
+    var knownCommands: [String: Bool] = [:]
+    /// Whether the server has described MULTI as forbidden in a transaction.
+    private var forbidsNesting: Bool = false
 
     /// Whether a node of a cluster has said here that it is one. Not every server that plays a cluster does.
     private(set) var wasClusterNode = false
@@ -22,7 +26,11 @@ public final class Greetings {
     /// Since when clients wait for fresh facts, in monotonic milliseconds; nil if none does.
     var askedAt: Int? { facts.values.lazy.filter(\.isAsking).map(\.at).min() }
 
-    func forget() { facts = [:] }
+    func forget() {
+        facts = [:]
+        knownCommands = [:]
+        forbidsNesting = false
+    }
 
     func serverReconfigured() {
         reconfiguredAt = pool.loop.nowMilliseconds
@@ -33,7 +41,24 @@ public final class Greetings {
     func learned(_ facts: ReplyValue, protocolVersion: Int, askedAt: Int) {
         if self.facts.isEmpty, pool.context.index == 0 { warnOfCluster(facts) }
         if pool.settings.isClusterNode, facts.fields?["mode"] == "cluster" { wasClusterNode = true }
+        let mayBeValkey: Bool = facts.fields?["version"] == Self.versionOfDisguisedValkey
+        if self.facts.isEmpty, mayBeValkey { pool.loop.atTurnEnd { [self] in askAboutNesting() } }
         self.facts[protocolVersion] = ServerFacts(told: facts, at: pool.loop.nowMilliseconds, mayHaveChanged: reconfiguredAt >= askedAt)
+    }
+
+    /// With `extended-redis-compatibility`, Valkey calls itself Redis of this version.
+    private static let versionOfDisguisedValkey: String = "7.2.4"
+
+    private func askAboutNesting() {
+        guard pool.hasRoute, let identity = pool.access.askingIdentity(for: nil) else { return }
+        let question = ServerQuestion(CommandWriter.encode("COMMAND", "INFO", "multi")) { [unowned self] answered in
+            guard let answered else { return }
+            pool.idle.takeBack(answered.link)
+            forbidsNesting = answered.answer.elements?.first?.elements?.dropFirst(2).first?.elements?.contains { $0.text == "no_multi" } == true
+        }
+        question.isConfirmed = false
+        guard let link = pool.links.link(carrying: SessionState(identity: identity), for: question), link.isReady else { return }
+        question.linkBecameReady(link)
     }
 
     /// Warns if the server is one node of a cluster, but was not named as such.
@@ -82,7 +107,12 @@ public final class Greetings {
 
     var isStandaloneMaster: Bool { facts.values.contains { $0.told?.fields?["mode"] == "standalone" && $0.told?.fields?["role"] == "master" } }
 
-    var abortsNestedTransactions: Bool { facts.values.contains { $0.told?.fields?["server"] == "valkey" } && version?.first ?? 0 >= 8 }
+    private var isValkey: Bool { facts.values.contains { $0.told?.fields?["server"] == "valkey" } }
+
+    var abortsNestedTransactions: Bool { forbidsNesting || isValkey && version?.first ?? 0 >= 8 }
+
+    /// Whether the server is known to report changes of keys that the listening user may not read. Redis does not from 8.10 on.
+    var reportsUnreadableKeys: Bool { version?.lexicographicallyPrecedes(isValkey ? [9, 3] : [8, 10]) == true }
 
     /// Whether the server can show which library a client uses.
     var showsLibraries: Bool { facts.values.contains { $0.told.map(ClientLibrary.isKnown(byServer:)) == true } }

@@ -8,27 +8,12 @@ public final class MasterScripts {
     /// How long clients wait for the scripts to be loaded.
     private static let loadingMillisecondsMax = 1000
 
-    private static let identification: [UInt8] = OwnCommand.encode("INFO", "server")
-
-    /// A server process that has received all known scripts.
-    private struct Holder {
-        let generation: UInt64
-        let processID: String
-
-        /// Returns nil if the server does not tell its id.
-        init?(generation: UInt64, information: ReplyValue) {
-            guard let processID = ServerInformation(information).identity.processID else { return nil }
-            self.generation = generation
-            self.processID = processID
-        }
-    }
-
     private unowned let pool: UpstreamPool
     private var cache: KnownScripts
     /// The generation of the master that has them; 0 before the first master, and `.max` if it is in doubt.
     private var generation: UInt64 = 0
     /// Redis never evicts a script of SCRIPT LOAD, so a suspected restart alone must not load them again.
-    private var holder: Holder?
+    private var holder: ScriptHolder?
     /// Whether scripts must be loaded even into that process.
     private var lacksScripts: Bool = false
     private var loadingSince: Int?
@@ -77,12 +62,12 @@ public final class MasterScripts {
     }
 
     /// Asks which process is receiving the first script. It is not asked again after a failure, because another one might answer then.
+    /// The users of clients often may not call INFO.
     private func identifyHolder() {
         guard let current = pool.route?.generation, pool.hasRoute, let identity = loaderIdentity else { return }
-        let question = ServerQuestion(Self.identification) { [unowned self] answered in
-            guard let answered else { return }
-            pool.idle.takeBack(answered.link)
-            let found: Holder? = Holder(generation: current, information: answered.answer)
+        let question: ServerQuestion = ScriptHolder.identification(in: current, marks: pool.access.lacksLogin) { [unowned self] answered in
+            guard let (link, found) = answered else { return }
+            pool.idle.takeBack(link)
             holder = found
             pool.context.tellOthers { [index = pool.index] in if $0.pools.indices.contains(index) { $0.pools[index].scripts.holder = found } }
         }
@@ -127,17 +112,17 @@ public final class MasterScripts {
             return
         }
         guard let identity = loaderIdentity else { return }
-        let mayBeHolder: Bool = !lacksScripts && holder?.generation == current
-        let question: ServerQuestion = mayBeHolder ? comparison(in: current, as: identity) : loader(in: current, as: identity)
+        let likely: ScriptHolder? = !lacksScripts && holder?.generation == current ? holder : nil
+        let question: ServerQuestion = likely.map { comparison(with: $0, as: identity) } ?? loader(in: current, as: identity)
         if pool.links.open(carrying: SessionState(identity: identity), for: question) != nil { (loadingSince, isLoadingOutdated) = (now, false) }
     }
 
     /// Returns the question whether the master is still the holder. Another process gets the scripts over the same link.
-    private func comparison(in current: UInt64, as identity: Int) -> ServerQuestion {
-        let question = ServerQuestion(Self.identification) { [unowned self] answered in
+    private func comparison(with holder: ScriptHolder, as identity: Int) -> ServerQuestion {
+        let current: UInt64 = holder.generation
+        let question = ServerQuestion(holder.question) { [unowned self] answered in
             guard let answered else { return loadingEnded(on: nil, in: current) }
-            let found: Holder? = Holder(generation: current, information: answered.answer)
-            guard let found, found.processID == holder?.processID else { return loader(in: current, as: identity).ask(on: answered.link) }
+            guard holder.isRecognized(by: answered.answer) else { return loader(in: current, as: identity).ask(on: answered.link) }
             loadingEnded(on: answered.link, in: current)
         }
         question.wasForbidden = { [unowned self] in wasForbidden(to: identity) }
@@ -145,10 +130,9 @@ public final class MasterScripts {
     }
 
     private func loader(in current: UInt64, as identity: Int) -> ServerQuestion {
-        let loads: (bytes: [UInt8], count: Int) = cache.requests
-        let question = ServerQuestion(loads.bytes + Self.identification, count: loads.count + 1) { [unowned self] answered in
+        let question: ServerQuestion = ScriptHolder.identification(in: current, after: cache.requests, marks: false) { [unowned self] answered in
             if let answered, !isLoadingOutdated {
-                holder = Holder(generation: current, information: answered.answer)
+                holder = answered.holder
                 lacksScripts = false
             }
             answered?.link.mayOweReplies = true

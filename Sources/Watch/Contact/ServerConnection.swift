@@ -15,8 +15,14 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
         case lost(ServerFailure)
     }
 
+    /// A peer that closes connections without any answer may want TLS, or be a proxy that knows few commands. PING alone tells which.
+    private enum Acquaintance {
+        case none, closesUnanswered, answersPing, answersQuestions
+    }
+
     private enum Awaited {
         case login
+        case pong
         case renewal(ChangingLogin.Login)
         case answer(Questions.Question)
     }
@@ -35,6 +41,7 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
     private(set) var login = ChangingLogin.Login(nil)
     private var isLoggedIn = false
     private var isRenewalDue = false
+    private var acquaintance: Acquaintance = .none
     private var deadline: LoopTimer?
     /// When the unanswered round began, in monotonic milliseconds; nil if there is none.
     private(set) var askedAt: Int?
@@ -163,7 +170,9 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
             awaited.append(.login)
             stream.send(output)
         }
-        send(questions.begin(isConnectionNew: true))
+        guard acquaintance == .closesUnanswered else { return send(questions.begin(isConnectionNew: true)) }
+        awaited.append(.pong)
+        stream.send(CommandWriter.encode("PING"))
     }
 
     func stream(_ stream: ReconnectingStream, received bytes: UnsafeRawBufferPointer) {
@@ -175,7 +184,12 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
                 switch awaited.removeFirst() {
                 case .login: loginAnswered(reply)
                 case .renewal(let next): renewalAnswered(reply, to: next)
-                case .answer(let question): take(questions.received(reply, to: question))
+                case .pong:
+                    acquaintance = .answersPing
+                    send(questions.begin(isConnectionNew: true))
+                case .answer(let question):
+                    acquaintance = .answersQuestions
+                    take(questions.received(reply, to: question))
                 }
                 if !stream.isOpen { return }
             }
@@ -186,6 +200,11 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
 
     func streamLost(_ stream: ReconnectingStream, _ failure: ServerFailure) {
         endRound()
+        var failure: ServerFailure = failure
+        if acquaintance != .answersQuestions {
+            failure.followsPong = failure.kind == .closed && acquaintance == .answersPing
+            acquaintance = failure.kind == .closed ? .closesUnanswered : .none
+        }
         answered?(.lost(failure))
     }
 }
