@@ -219,6 +219,8 @@ def test_expiry_of_members_is_not_dropped_at_a_target_without_it(cell):
         move.source.direct.must("SADD", "members", "a", "b")
         if is_error(move.source.direct.call("SPEXPIREAT", "members", LATER, "MEMBERS", 1, "b")):
             server_lacks("members that expire")
+        # Otherwise the statistics would show that clients use a command that the target lacks.
+        move.source.direct.must("CONFIG", "RESETSTAT")
         move.expect_refusal(move.start("--cutover"), "members", "SPEXPIREAT")
 
 

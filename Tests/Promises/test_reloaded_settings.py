@@ -56,6 +56,7 @@ VALUES = {
     "listen.idle_timeout": "1h",
     "listen.sentinel_password": TOKEN,
     "http.max_request_line": "32kb",
+    "listen.max_arguments": 1_000_000,
     "http.dialect": "webdis",
     "http.database": 1,
     "http.default_root": "/GET/index",

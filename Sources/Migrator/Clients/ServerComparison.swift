@@ -4,8 +4,8 @@ import Servers
 
 /// Compares what clients use at the source with what the target offers: databases, key events, and the commands of modules and versions.
 struct ServerComparison {
-    /// A run sends it to any server that has it.
-    private static let ownCommand = "hpexpiretime"
+    /// A run sends these to any server that has them.
+    private static let ownCommands: [String] = ["hpexpiretime", "spexpiretime"]
     private static let eventSetting = "notify-keyspace-events"
 
     private let source: Source
@@ -18,7 +18,7 @@ struct ServerComparison {
         self.source = source
         self.target = target
         // Statistics can be reset, and every application reads and writes.
-        let names = Set(try source.link.information("commandstats").usedCommands + ["get", "set"]).subtracting([Self.ownCommand])
+        let names = Set(try source.link.information("commandstats").usedCommands + ["get", "set"]).subtracting(Self.ownCommands)
         usedNames = names
         commands = try source.link.attempt(["COMMAND", "INFO"] + names.sorted()).items.compactMap(DataCommand.init)
     }
