@@ -36,8 +36,8 @@ Command = collections.namedtuple("Command", "name arity flags first last step")
 def commands_with_keys(server):
     for entry in server.must("COMMAND"):
         for name, arity, flags, first, last, step, *_ in entry[9] if len(entry) > 9 and entry[9] else [entry]:
-            # Shard channels and the cursor of CLUSTERSCAN count as keys here, but are none.
-            if (first or "movablekeys" in flags) and "pubsub" not in flags and name != "clusterscan":
+            # Shard channels and the cursor of CLUSTERSCAN count as keys here, but are none. The conditions of EXEC need a transaction.
+            if (first or "movablekeys" in flags) and "pubsub" not in flags and name not in ("clusterscan", "exec"):
                 yield Command(name, arity, flags, first, last, step)
 
 

@@ -6,6 +6,8 @@ prefix of the home shard and "o:" for that of another one.
 
 import random
 
+import servers
+
 
 def steps(text):
     return [step.strip() for line in text.splitlines() for step in line.split(";") if step.strip()]
@@ -37,6 +39,9 @@ BLOCKING = steps("""
 """)
 MISTAKES = steps("NOSUCH; NOSUCH h:a; GET; GET h:a more; SET h:a; MSET h:a 1 h:b; PING a b; KEYS; DBSIZE x; SCAN x; EVAL 'return 2' 3 h:a")
 TRANSACTIONS = steps("MULTI; EXEC; DISCARD; WATCH h:a; WATCH h:a h:b; WATCH o:a; UNWATCH; WATCH; EXEC x; MULTI x; DISCARD x")
+# From Valkey 9.2 on, EXEC takes conditions. Where Mastergate queues a transaction itself, it refuses them in the words of older servers.
+if servers.banner().startswith("Valkey") and servers.version() >= (9, 2):
+    TRANSACTIONS.remove("EXEC x")
 SUBSCRIBING = steps("SUBSCRIBE h:news; SUBSCRIBE h:news o:news h:news; PSUBSCRIBE h:n*; PSUBSCRIBE *news o:*; SSUBSCRIBE h:part; SSUBSCRIBE o:part")
 UNSUBSCRIBING = steps("UNSUBSCRIBE; UNSUBSCRIBE h:news none; PUNSUBSCRIBE; PUNSUBSCRIBE h:n*; SUNSUBSCRIBE; SUNSUBSCRIBE h:part; SUBSCRIBE")
 PUBLISHING = steps("PUBLISH h:news text; PUBLISH o:news text; SPUBLISH h:part text; PUBSUB NUMSUB h:news")
