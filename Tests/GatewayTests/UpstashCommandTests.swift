@@ -226,7 +226,7 @@ import Testing
             ("+* +hmset -hset", "/hmset/h/f/v", nil), ("-@admin", "/failover", 403), ("-@admin", "/client/pause/1", 403),
             ("-@admin", "/cluster/flushslot/1", 403), ("-@admin", "/commandlog/reset/slow", 403), ("-@admin", "/eval/return/0", 403),
             ("-@admin", "/client/id", nil), ("-@admin", "/set/k/v", nil), ("+@admin", "/config/get/x", nil), ("+@admin", "/get/k", 403),
-            ("-@admin", "/backup/start", 403), ("-slowlog", "/commandlog/get/1/slow", 403),
+            ("-@admin", "/backup/start", 403), ("-slowlog", "/commandlog/get/1/slow", 403), ("-blpop", "/eval/return/0", nil),
         ] as [(String, String, Int?)])
     func denials(rights: String, target: String, status: Int?) throws {
         #expect(self.status(target, "tok", try rules([("tok", rights)])) == status)

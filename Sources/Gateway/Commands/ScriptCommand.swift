@@ -32,7 +32,7 @@ package enum ScriptCommand {
         guard case .named(let word, let subcommand) = name else { return true }
         let table = CommandTable.standard
         if let subcommand { return !table.traits(of: word.span, second: subcommand.span).flags.contains(.noScript) }
-        guard table.isContainer(word.span) else { return !table.traits(of: word.span, second: Span()).flags.contains(.noScript) }
+        guard table.isContainer(word.span) else { return isOfUseInScript(table.traits(of: word.span, second: Span()).flags) }
         let prefix = String(decoding: word, as: UTF8.self) + "|"
         var isCallable = false
         table.forEachRow { row, place in
@@ -40,5 +40,10 @@ package enum ScriptCommand {
             if !table[place].flags.contains(.noScript) { isCallable = true }
         }
         return isCallable
+    }
+
+    /// In a script, BLPOP and its like do not block, which is what their denial is about. XREAD and others with movable keys do more than wait.
+    private static func isOfUseInScript(_ flags: CommandFlags) -> Bool {
+        !flags.contains(.noScript) && (!flags.contains(.blocking) || flags.contains(.movableKeys))
     }
 }
