@@ -1,4 +1,5 @@
-# Adapts the links of a Markdown file for manual.sh. NAMES has a line for each copied file: its path in the sources, and its new name.
+# Adapts the links of a Markdown file for manual.sh, and leaves out the comments for Tests/Promises/guides.py.
+# NAMES has a line for each copied file: its path in the sources, and its new name.
 BEGIN {
     count = split(ENVIRON["NAMES"], words)
     for (i = 1; i < count; i += 2) {
@@ -26,6 +27,13 @@ function adapted(link,    text, target, anchor) {
     if (resolved(target) in names) return "[" text "](" names[resolved(target)] anchor ")"
     # DocC finds a picture by its name alone.
     return (target in isCopied) ? link : text
+}
+
+!isCode && /^<!-- (run|not run|shows|file):/ { isComment = 1 }
+
+isComment {
+    isComment = !/-->/
+    next
 }
 
 /^ *```/ { isCode = !isCode }

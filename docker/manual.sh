@@ -1,5 +1,6 @@
 #!/bin/sh
-# Copies the manual and the other documents into one folder, and adapts their links to that. A link to a file that is not copied becomes text.
+# Copies the manual and the other documents into one folder, without the comments for tests, and adapts their links to that.
+# A link to a file that is not copied becomes text.
 #
 #   manual.sh FOLDER
 set -eu
