@@ -1,4 +1,4 @@
-"""The HTTP gateway behind nginx, Caddy, Varnish and Apache, those of them that are installed, as the guide BehindAProxy.md sets them up.
+"""The HTTP gateway behind nginx, Caddy, Varnish and Apache, those of them that are installed, as the guides HTTP.md and ServingHTTP.md set them up.
 
 Each is started on a free loopback port before one Mastergate with http.base_path: /redis, and must hand on commands, keys with %2F,
 streams of events at once, WebSockets, and what writes each time.

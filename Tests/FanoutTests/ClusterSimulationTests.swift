@@ -59,7 +59,7 @@ struct SimulatedRun {
     private var script: ClientScript
     private var submitted = 0
     private let hasMigrations: Bool
-    /// Whether the map shows each move before a node acts on it. Otherwise a command can overtake a refused one, as Limits.md says, and so
+    /// Whether the map shows each move before a node acts on it. Otherwise a command can overtake a refused one, as RareDifferences.md says, and so
     /// the client waits for the reply to each command with several keys.
     private let noticesMoves: Bool
     /// Few, where moves are noticed, so that most commands meet a move.

@@ -198,7 +198,7 @@ TAGGED_PROMISES = ("judge.*", "patterns.*", "restoration.*", "libraries.*", "pip
 TAGGED_PROMISES += ("replica_reads.*", "busy_clients.retried_*")
 
 HTTP_PORT = {HTTP, "http2", "websocket"}
-# The promises that need a login of Mastergate's own. ComingFromHAProxy.md lists what a set-up without one lacks.
+# The promises that need a login of Mastergate's own. ComingFrom.md lists what a set-up without one lacks.
 WITH_OWN_LOGIN = ("confirmed_writes.*", "confirmation_rounds.*", "markers.*", "*confirmed*", "client_state.*_of_a_marker", "replica_reads.*")
 WITH_OWN_LOGIN += ("operator.each_server_is_listed_*", "operator.slow_part_of_*")
 # These are about that login itself.

@@ -286,6 +286,6 @@ ALLOWED = [
         "mirror ",
         "",
         same_state=True,
-        page="Mirrors.md",
+        page="Routes.md",
     ),
 ]
