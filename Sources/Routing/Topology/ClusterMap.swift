@@ -26,6 +26,7 @@ public final class ClusterMap: Sendable {
     }
 
     private let owners: [UInt16]
+    private let firstSlots: [Node: Int]
     /// The masters, in the order of their first slots, then those without any.
     public let masters: [Node]
     /// What the masters of a Redis Cluster say of themselves.
@@ -67,6 +68,7 @@ public final class ClusterMap: Sendable {
         self.holdMilliseconds = holdMilliseconds
         var (masters, layout) = ([Node](), "")
         let runs = Self.runs(of: owners)
+        firstSlots = Dictionary(runs.compactMap { run in run.owner.map { ($0, run.slots.lowerBound) } }, uniquingKeysWith: min)
         hasUnownedSlots = runs.contains { $0.owner == nil }
         for (slots, owner) in runs {
             layout += "\(slots.lowerBound) \(owner.flatMap { states[$0]?.identity } ?? "") "
@@ -129,7 +131,7 @@ public final class ClusterMap: Sendable {
     public func master(of key: Span<UInt8>) -> Node? { owner(of: HashSlot.of(key)) }
 
     /// Returns a slot of `master`; nil if it owns none.
-    public func slot(of master: Node) -> Int? { owners.firstIndex { Int($0) == master } }
+    public func slot(of master: Node) -> Int? { firstSlots[master] }
 
     /// Returns the owner of most of the slots that `master` had in `former`; nil if none of them has one.
     public func successor(of master: Node, in former: ClusterMap) -> Node? {

@@ -5,6 +5,7 @@ import RESP
 public final class Greetings {
     private unowned let pool: UpstreamPool
     private var facts: [Int: ServerFacts] = [:]
+    private var knownTraits: ServerTraits?
     /// When a client last changed the server's configuration, in monotonic milliseconds.
     private var reconfiguredAt = Int.min
     /// Whether the server knows a command, as far as its answers have shown. A version proves nothing.
@@ -17,17 +18,21 @@ public final class Greetings {
 
     init(_ pool: UpstreamPool) { self.pool = pool }
 
-    /// The numbers of the server's version; nil until it has told them.
-    var version: [Int]? {
-        let elements = facts.values.lazy.compactMap { $0.told?.elements }.first ?? []
-        return elements.drop { $0.text != "version" }.dropFirst().first?.text?.split(separator: ".").compactMap { Int($0) }
+    private var traits: ServerTraits {
+        let traits: ServerTraits = knownTraits ?? ServerTraits(facts.values.filter { $0.told != nil }.max { $0.at < $1.at }?.told)
+        knownTraits = traits
+        return traits
     }
+
+    /// The numbers of the server's version; nil until it has told them.
+    var version: [Int]? { traits.version }
 
     /// Since when clients wait for fresh facts, in monotonic milliseconds; nil if none does.
     var askedAt: Int? { facts.values.lazy.filter(\.isAsking).map(\.at).min() }
 
     func forget() {
         facts = [:]
+        knownTraits = nil
         knownCommands = [:]
         forbidsNesting = false
     }
@@ -41,8 +46,8 @@ public final class Greetings {
     func learned(_ facts: ReplyValue, protocolVersion: Int, askedAt: Int) {
         if self.facts.isEmpty, pool.context.index == 0 { warnOfCluster(facts) }
         if pool.settings.isClusterNode, facts.fields?["mode"] == "cluster" { wasClusterNode = true }
-        let mayBeValkey: Bool = facts.fields?["version"] == Self.versionOfDisguisedValkey
-        if self.facts.isEmpty, mayBeValkey { pool.loop.atTurnEnd { [self] in askAboutNesting() } }
+        if self.facts.isEmpty, facts.fields?["version"] == Self.versionOfDisguisedValkey { pool.loop.atTurnEnd { [self] in askAboutNesting() } }
+        knownTraits = nil
         self.facts[protocolVersion] = ServerFacts(told: facts, at: pool.loop.nowMilliseconds, mayHaveChanged: reconfiguredAt >= askedAt)
     }
 
@@ -87,6 +92,7 @@ public final class Greetings {
             if answered == nil { facts[protocolVersion]?.mayHaveChanged = true }
             if let answered {
                 if answered.answer.elements != nil { facts[protocolVersion]?.told = answered.answer }
+                knownTraits = nil
                 facts[protocolVersion]?.at = pool.loop.nowMilliseconds
                 pool.idle.takeBack(answered.link)
             }
@@ -105,15 +111,12 @@ public final class Greetings {
     /// Returns the server's reply to HELLO; nil if it does not know HELLO.
     public func told(protocolVersion: Int) -> ReplyValue? { facts[protocolVersion]?.told }
 
-    var isStandaloneMaster: Bool { facts.values.contains { $0.told?.fields?["mode"] == "standalone" && $0.told?.fields?["role"] == "master" } }
+    var isStandaloneMaster: Bool { traits.isStandaloneMaster }
 
-    private var isValkey: Bool { facts.values.contains { $0.told?.fields?["server"] == "valkey" } }
-
-    var abortsNestedTransactions: Bool { forbidsNesting || isValkey && version?.first ?? 0 >= 8 }
+    var abortsNestedTransactions: Bool { forbidsNesting || traits.isValkey && version?.first ?? 0 >= 8 }
 
     /// Whether the server is known to report changes of keys that the listening user may not read. Redis does not from 8.10 on.
-    var reportsUnreadableKeys: Bool { version?.lexicographicallyPrecedes(isValkey ? [9, 3] : [8, 10]) == true }
+    var reportsUnreadableKeys: Bool { version?.lexicographicallyPrecedes(traits.isValkey ? [9, 3] : [8, 10]) == true }
 
-    /// Whether the server can show which library a client uses.
-    var showsLibraries: Bool { facts.values.contains { $0.told.map(ClientLibrary.isKnown(byServer:)) == true } }
+    var showsLibraries: Bool { traits.showsLibraries }
 }

@@ -1,3 +1,4 @@
+import Forwarding
 import RESP
 
 /// The server's reply to HELLO: its name, version and mode, and what may change while it runs.
@@ -16,4 +17,22 @@ struct ServerFacts {
 
     /// Returns whether clients may get them at `now`.
     func isFresh(now: Int) -> Bool { !mayHaveChanged && now - at < Self.freshMilliseconds }
+}
+
+/// What follows from a reply to HELLO. Reading that reply is too dear for each request.
+struct ServerTraits {
+    /// Nil until the server has told it.
+    let version: [Int]?
+    let isValkey: Bool
+    let isStandaloneMaster: Bool
+    /// Whether the server can show which library a client uses.
+    let showsLibraries: Bool
+
+    init(_ told: ReplyValue?) {
+        let fields: [String: String] = told?.fields ?? [:]
+        version = fields["version"]?.split(separator: ".").compactMap { Int($0) }
+        isValkey = fields["server"] == "valkey"
+        isStandaloneMaster = fields["mode"] == "standalone" && fields["role"] == "master"
+        showsLibraries = told.map(ClientLibrary.isKnown(byServer:)) ?? false
+    }
 }

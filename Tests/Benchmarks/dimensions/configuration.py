@@ -17,7 +17,8 @@ from dimensions.web_requests import fetch
 
 # A list in the settings may have 1,024.
 ITEMS = 100
-IDLE_SECONDS = 1
+# The period of the checkups, so that each size has as many of them.
+IDLE_SECONDS = 10
 NO_SERVERS = {"upstream": None, "cluster": None}
 
 

@@ -158,8 +158,9 @@ def admin_url(trial: Trial) -> None:
             fetch(trial.keep(HTTPClient(trial.gate.admin_port)), path)
 
 
-@Dimension(100, (SINGLE,), counts_main_thread=True)
+@Dimension(400, (SINGLE,), counts_main_thread=True)
 def admin_idle_connections(trial: Trial) -> None:
+    """Both sizes are far above the 64 connections that the port keeps."""
     with trial.measured():
         for _ in range(trial.size):
             trial.keep(RESPClient(trial.gate.admin_port))
