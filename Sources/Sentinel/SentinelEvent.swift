@@ -57,7 +57,8 @@ package struct SentinelEvent: Sendable, Hashable {
         if name == "+switch-master" {
             return words.count >= 3 ? Endpoint(host: String(words[1]), port: UInt16(words[2]) ?? 0) : nil
         }
-        guard let at = words.firstIndex(of: "@"), at + 3 < words.count else { return nil }
+        // `master NAME HOST PORT` has the same places as `@ NAME HOST PORT`.
+        guard let at = words.first == "master" ? 0 : words.firstIndex(of: "@"), at + 3 < words.count else { return nil }
         return Endpoint(host: String(words[at + 2]), port: UInt16(words[at + 3]) ?? 0)
     }
 

@@ -175,6 +175,7 @@ import Testing
         #expect(master("+switch-master", "mymaster 127.0.0.1 6379 127.0.0.1 6380") == "127.0.0.1:6379")
         #expect(master("+switch-master", "mymaster 127.0.0.1") == nil)
         #expect(master("+promoted-slave", "slave 127.0.0.1:6380 127.0.0.1 6380 @ mymaster 127.0.0.1 6379") == "127.0.0.1:6379")
+        #expect(master("-role-change", "master mymaster 127.0.0.1 6379 new reported role is slave") == "127.0.0.1:6379")
         #expect(master("+tilt", "#tilt mode entered") == nil)
     }
 
