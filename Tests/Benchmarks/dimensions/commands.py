@@ -176,7 +176,7 @@ def cold_pipelines(trial: Trial) -> None:
             expect([client.receive() for _ in commands], ["OK"] * trial.size)
 
 
-@Dimension(1000, WITH_ROUTES, single_size=2000)
+@Dimension(2000, WITH_ROUTES)
 def commands_for_all_masters(trial: Trial) -> None:
     """Both sizes exceed the 1,024 commands that may wait, because each command costs a little more behind a full queue."""
     key = trial.home_names()[0]
@@ -186,7 +186,7 @@ def commands_for_all_masters(trial: Trial) -> None:
         expect(client.pipeline(*[["KEYS", key], ["EXISTS", key]] * trial.size), [[key], 1] * trial.size)
 
 
-@Dimension(1000, single_size=2000)
+@Dimension(2000)
 def dbsize_and_randomkey(trial: Trial) -> None:
     trial.store(["SET", "key", "value"])
     client = trial.resp()

@@ -129,7 +129,7 @@ def json_depth(trial: Trial) -> None:
         fetch(client, "/", b'["SET","key",%s%s]' % (b"[" * trial.size, b"]" * trial.size), status=400)
 
 
-@Dimension(1100)
+@Dimension(1900)
 def http_pipeline(trial: Trial) -> None:
     trial.reload({"http.max_batch": 20_000})
     client = trial.http()
