@@ -50,6 +50,11 @@ IN_THE_PROGRAM: list[Accepted | Undocumented] = [
     Accepted("v0.9.0", "`http.token_rights` is now `narrow` by default", [Change("settings", "http.token_rights", "replace", "narrow")]),
     Accepted(
         "v0.9.0",
+        "`listen.max_arguments: 1048576` keeps the former limit.",
+        [Change("settings", "listen.max_arguments", "1048576", "2147483647")],
+    ),
+    Accepted(
+        "v0.9.0",
         "At the admin port, a command with an unknown parameter gets 400",
         [Change("admin routes", "PUT /pause?pool=a", "200 text/plain", "400 text/plain")],
     ),
