@@ -2,6 +2,8 @@
 final class PatienceJudge {
     /// The default timeout of the library that ``ClientHabits/givesUp`` names, and the time that the slowest network takes.
     private static let patienceMilliseconds = 500 + 150
+    /// That timeout less the margin by which the proxy's error comes first.
+    private static let refusalMilliseconds = 500 - 75
     private static let samplingMilliseconds = 5
 
     private(set) var violations: [String] = []
@@ -13,6 +15,8 @@ final class PatienceJudge {
     /// What arrives in a stall of the proxy counts from its end.
     private var stalledAt = 0
     private var servedAt = 0
+    /// By client, when it last got a reply that it had awaited for its whole patience.
+    private var refusedAt: [ObjectIdentifier: Int] = [:]
 
     init(_ world: World, _ proxy: VirtualProxy) {
         self.world = world
@@ -41,8 +45,12 @@ final class PatienceJudge {
     }
 
     /// Returns whether `reply` is the refusal that such a client gets before the hold ends.
-    func isEarlyRefusal(_ reply: String?, of client: ModelClient) -> Bool {
-        guard client.habits.givesUp, reply?.contains("default timeout of this library") == true else { return false }
+    func isEarlyRefusal(_ reply: String?, of client: ModelClient, after waited: Int) -> Bool {
+        guard client.habits.givesUp, let reply else { return false }
+        if waited >= Self.refusalMilliseconds { refusedAt[ObjectIdentifier(client)] = now }
+        // The writes behind the one that has waited so long are refused with it.
+        let lacksReplica = (reply.hasPrefix("NOREPLICAS") || reply.contains("cut off")) && refusedAt[ObjectIdentifier(client)] == now
+        guard lacksReplica || reply.contains("default timeout of this library") else { return false }
         occurrences.insert("gives up")
         return true
     }

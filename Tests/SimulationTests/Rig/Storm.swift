@@ -128,7 +128,7 @@ final class Storm {
         let client = world.clients[command.clientNumber]
         // A WebSocket reads on after its close frame, and so sees the refusal by which its waiting write is dropped.
         guard client.isOpen || reply.errorCode != "NOREPLICAS" else { return }
-        guard !patienceJudge.isEarlyRefusal(reply.errorText, of: client) else { return }
+        guard !patienceJudge.isEarlyRefusal(reply.errorText, of: client, after: command.answeredAt - command.sentAt) else { return }
         let isDropped: Bool = command.isAnsweredAfterLeaving && reply.errorText?.contains("so it was dropped") ?? false
         guard !world.judge.exceptions.grant(.errorAfterLeaving, if: isDropped) else { return }
         holdJudge.replyArrived(reply, to: command, isBeyondClientMemory: Self.isBeyondClientMemory(reply, to: command, of: client))
