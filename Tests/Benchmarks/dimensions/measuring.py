@@ -55,7 +55,9 @@ def prepare_programs(program: Path, folder: Path) -> Programs:
     # Debian 12's valgrind gives up on DWARF 5, and the symbols are enough.
     subprocess.run(["strip", "--strip-debug", "-o", programs.native, program], check=True)
     words = ["valgrind", "--tool=callgrind", "--separate-threads=yes", "--dump-line=no", "--callgrind-out-file=profile", str(programs.native)]
-    programs.counted.write_text(f'#!/bin/sh\nexec {shlex.join(words)} "$@"\n')
+    # glibc copies large blocks with one instruction, which callgrind counts once for each byte. Small blocks would then seem 30 times cheaper.
+    tunables = ":".join(f"glibc.cpu.x86_rep_{name}_threshold=0x7fffffff" for name in ("movsb", "stosb"))
+    programs.counted.write_text(f'#!/bin/sh\nGLIBC_TUNABLES={tunables} exec {shlex.join(words)} "$@"\n')
     programs.counted.chmod(0o755)
     return programs
 
