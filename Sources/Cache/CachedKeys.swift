@@ -30,12 +30,7 @@ public struct CachedKeys: Sendable, Equatable {
     /// Source: https://redis.io/docs/latest/commands/client-tracking/
     public var trackingRequest: [UInt8] {
         var request = ["CLIENT", "TRACKING", "ON", "BCAST"].map { Array($0.utf8) }
-        // Redis accepts no prefix that begins with another one.
-        let names = patterns.names
-        for (index, name) in names.enumerated() where !name.isEmpty {
-            let isCovered = names.enumerated().contains { $0 != index && name.starts(with: $1) && (name != $1 || $0 < index) }
-            if !isCovered { request += [Array("PREFIX".utf8), name] }
-        }
+        for prefix in patterns.prefixes where !prefix.isEmpty { request += [Array("PREFIX".utf8), prefix] }
         var bytes: [UInt8] = []
         CommandWriter.append(request, to: &bytes)
         return bytes

@@ -21,6 +21,19 @@ import Testing
         #expect((key != nil) == isRemembered)
     }
 
+    @Test("among many patterns, a key is found exactly if one of them covers it")
+    func manyPatterns() {
+        let names = (0..<3).reduce([""]) { names, _ in [""] + names.flatMap { [$0 + "a", $0 + "b", $0 + "c"] } }.dropFirst()
+        for step in 2...9 {
+            let patterns = names.enumerated().filter { $0.offset % step == 1 }.map { $0.element + ($0.offset % 4 == 0 ? "*" : "") }
+            for name in names {
+                let request = request("GET \(name)")
+                let found = RequestScanner.wholeRequest(request.span, limits: RESPLimits()).flatMap { keys(patterns).key(of: request.span, $0) }
+                #expect((found != nil) == patterns.contains { $0 == name || $0.hasSuffix("*") && name.hasPrefix($0.dropLast()) }, "\(name)")
+            }
+        }
+    }
+
     private func touched(by request: [UInt8]) -> [TouchedKey] {
         var touched: [TouchedKey] = []
         WatchedKeys([keys(["c:*"]), keys(["d"])])?.sent(request.span, KeyVersions()) { key, _ in touched.append(key) }
