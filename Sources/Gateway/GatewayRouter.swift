@@ -205,7 +205,17 @@ public struct GatewayRouter {
     @inline(never) private func writesWithoutEnding(_ command: GatewayCommand, of path: Span<UInt8>) -> Bool {
         let endsInArgument: Bool = isBodyCommand || path.count > 1 && ByteSearch.firstIndex(of: UInt8(ascii: "/"), in: path, from: 1) != nil
         guard command.presentation.format.isOnlyContentType, endsInArgument, command.firstArgument != nil else { return false }
-        return !command.onlyReads && SubscriptionCommand(command.arguments.span.extracting(command.name)) == nil
+        return !command.onlyReads && SubscriptionCommand(command.arguments.span.extracting(command.name)) == nil && !Self.endsInNumber(command, path)
+    }
+
+    /// Returns whether the path ends in the timeout of a pop, or in a script's number of keys. An ending cannot belong to those.
+    private static func endsInNumber(_ command: GatewayCommand, _ path: Span<UInt8>) -> Bool {
+        let name: Span<UInt8> = command.arguments.span.extracting(command.name)
+        let isScript: Bool = ASCII.beginsIgnoringCase(name, with: "eval") || ASCII.beginsIgnoringCase(name, with: "fcall")
+        let hasNumberLast: Bool =
+            isScript ? command.argumentCount == 3 : CommandTable.standard.traits(of: name, second: Span()).flags.contains(.blocking)
+        let start: Int = (path.indices.last { path[$0] == UInt8(ascii: "/") } ?? 0) + 1
+        return hasNumberLast && start < path.count && ASCII.isDigit(path[start])
     }
 
     /// Returns whether a path names SUBSCRIBE or PSUBSCRIBE. Some clients send a meaningless body with them.

@@ -30,7 +30,7 @@ extension SenderSigns {
             16 where ASCII.equalsIgnoringCase(name, "cf-connecting-ip"),
             24 where ASCII.equalsIgnoringCase(name, "x-envoy-external-address"):
             self = .forwarded
-        case 14 where ASCII.equalsIgnoringCase(name, "sec-fetch-dest") && !value.spells("empty") && !value.spells("script"),
+        case 14 where ASCII.equalsIgnoringCase(name, "sec-fetch-dest") && !Self.isOfScript(destination: value),
             // A prefetch has the destination of a script's request.
             11 where ASCII.equalsIgnoringCase(name, "sec-purpose"), 7 where ASCII.equalsIgnoringCase(name, "purpose"),
             5 where ASCII.equalsIgnoringCase(name, "x-moz"):
@@ -38,5 +38,10 @@ extension SenderSigns {
         case 3 where ASCII.equalsIgnoringCase(name, "via"), 13... where ASCII.beginsIgnoringCase(name, with: "x-forwarded-"): self = .relayed
         default: self = []
         }
+    }
+
+    /// Safari gives a WebSocket a destination of its own.
+    private static func isOfScript(destination: Span<UInt8>) -> Bool {
+        destination.spells("empty") || destination.spells("script") || destination.spells("websocket")
     }
 }

@@ -376,7 +376,7 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
             if isLast { batch.answer.endConnection() }
             work.backlog.append(.batch(batch))
         case .run:
-            if let preface = command.preface { work.backlog.append(.run(preface)) }
+            for preface in command.prefaces { work.backlog.append(.run(preface)) }
             work.backlog.append(.run(command))
         }
     }

@@ -168,7 +168,7 @@ private let value = "$30\r\n\(String(repeating: "x", count: 30))\r\n"
         throws -> (words: [[String]], text: String)
     {
         let command = try get(target, rules, fields: fields).command
-        guard let asked = command.preface else { return ([command.words], command.response(to: reply, rules)) }
+        guard let asked = command.prefaces.last else { return ([command.words], command.response(to: reply, rules)) }
         asked.presentation.takePreface(Array(preface.utf8).span)
         var shown = command
         shown.presentation = command.presentation.reading(true)
@@ -189,6 +189,16 @@ private let value = "$30\r\n\(String(repeating: "x", count: 30))\r\n"
                 text.hasPrefix("HTTP/1.1 206 Partial Content\r\n") && text.contains("\r\nContent-Range: bytes \(content)\r\n") && text.body == part)
             #expect(text.contains("\r\nContent-Length: \(part.utf8.count)\r\n\r\n") && !text.contains("ETag"))
         }
+    }
+
+    @Test("an empty value is sent whole, and is not taken for a missing one", arguments: [(":1\r\n", "200 OK"), (":0\r\n", "404 Not Found")])
+    func empty(exists: String, status: String) throws {
+        var command = try get("/GET/k.txt", fields: "Range: bytes=0-\r\n").command
+        #expect(command.prefaces.map(\.words) == [["EXISTS", "k"], ["STRLEN", "k"]])
+        for (preface, reply) in zip(command.prefaces, [exists, ":0\r\n"]) { preface.presentation.takePreface(Array(reply.utf8).span) }
+        command.presentation = command.presentation.reading(true)
+        let text = command.response(to: "$0\r\n\r\n", GatewayRules())
+        #expect(text.hasPrefix("HTTP/1.1 \(status)\r\n") && text.contains("Content-Length: 0\r\n\r\n") && !text.contains("Content-Range"))
     }
 
     @Test("a range after the end is 416, a missing value 404, and a value of another type an error")
@@ -215,7 +225,7 @@ private let value = "$30\r\n\(String(repeating: "x", count: 30))\r\n"
     func whole() throws {
         let range = "Range: bytes=0-1\r\n"
         for target in ["/GET/k", "/GET/k.raw", "/GET/k.xml", "/GET/k.msg", "/LRANGE/l/0/1.txt", "/GET.txt"] {
-            #expect(try get(target, fields: range).command.preface == nil, "\(target)")
+            #expect(try get(target, fields: range).command.prefaces.isEmpty, "\(target)")
         }
         for condition in ["If-None-Match: \"x\"\r\n", "If-Range: \"x\"\r\n"] {
             #expect(try get("/GET/k.txt", fields: range + condition).command.words == ["GET", "k"])
@@ -224,7 +234,7 @@ private let value = "$30\r\n\(String(repeating: "x", count: 30))\r\n"
         #expect(try get("/GET/k.txt", GatewayRules(isWebdis: true), fields: range).command.words == ["GET", "k"])
         let only = GatewayRules(access: CommandAccess(rules: [try CommandRule(parsing: "+get +getrange")], allowsByDefault: false), hasCacheTTL: true)
         #expect(try get("/GET/k.txt", only, fields: range).command.words == ["GET", "k"])
-        #expect(try get("/GET/k.txt", only).command.preface == nil)
+        #expect(try get("/GET/k.txt", only).command.prefaces.isEmpty)
     }
 
     @Test(
@@ -247,8 +257,8 @@ private let value = "$30\r\n\(String(repeating: "x", count: 30))\r\n"
         "no lifetime is queried for writes, for several keys or none, or if the setting is off",
         arguments: ["/SET/k/v", "/MGET/a/b", "/PING", "/INCR/k", "/SUBSCRIBE/c", "/EVAL/x/1/k"])
     func noLifetime(target: String) throws {
-        #expect(try get(target, GatewayRules(hasCacheTTL: true)).command.preface == nil)
-        #expect(try get("/GET/k").command.preface == nil)
-        #expect(try send("POST", "/GET/k", body: "", GatewayRules(hasCacheTTL: true)).command.preface == nil)
+        #expect(try get(target, GatewayRules(hasCacheTTL: true)).command.prefaces.isEmpty)
+        #expect(try get("/GET/k").command.prefaces.isEmpty)
+        #expect(try send("POST", "/GET/k", body: "", GatewayRules(hasCacheTTL: true)).command.prefaces.isEmpty)
     }
 }

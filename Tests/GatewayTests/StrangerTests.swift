@@ -20,6 +20,12 @@ import Testing
         taken("\(line) HTTP/1.1\r\nHost: \(host)\r\n\(fields)\r\n", rules, from: peer)
     }
 
+    @Test("a script of the gateway's own origin may write, also by Safari's WebSocket", arguments: ["empty", "websocket", "image"])
+    func ownScript(destination: String) {
+        let fields = Self.browser + "Sec-Fetch-Site: same-origin\r\nSec-Fetch-Dest: \(destination)\r\n"
+        #expect(status(fields, GatewayRules(), line: "GET /FLUSHALL") == (destination == "image" ? 405 : nil))
+    }
+
     @Test("a GET of a browser that hides its page may only read") func hiddenPage() {
         let write = "GET /FLUSHALL"
         #expect(status(Self.browser, GatewayRules(), line: write) == 405)
@@ -39,7 +45,7 @@ import Testing
     }
 
     @Test("a write does not lose the ending of a file's name") func ending() {
-        for line in ["GET /SET/app.css/x.js", "POST /DEL/logo.png", "GET /1/SET/lang/Node.js"] {
+        for line in ["GET /SET/app.css/x.js", "POST /DEL/logo.png", "GET /1/SET/lang/Node.js", "POST /EVAL/x/1/7.css"] {
             #expect(
                 status("", GatewayRules(), line: line) == 400
                     && status("", GatewayRules(isWebdis: true), line: line.replacing("POST", with: "GET")) == nil)
@@ -47,6 +53,7 @@ import Testing
         for line in ["GET /GET/app.css", "POST /DEL/logo%2Epng", "POST /INCR/n.txt", "GET /SUBSCRIBE/news.js", "GET /PING.html"] {
             #expect(status("", GatewayRules(), line: line) == nil)
         }
+        for line in ["POST /BLPOP/q/1.bin", "POST /EVAL/x/0.html"] { #expect(status("", GatewayRules(), line: line) == nil) }
     }
 
     @Test("without a login, a browser must use a name that nobody else can point here") func rebinding() throws {

@@ -11,6 +11,15 @@ import Testing
 
     private func single(_ json: String) throws -> [String] { try send("POST", "/", body: json, rules, fields: Self.bearer).command.words }
 
+    @Test(
+        "the query brings the arguments that the path lacks",
+        arguments: [
+            ("/set/k?hello&EX=100", "set k hello EX 100"), ("/set?k=hello&NX", "set k hello NX"), ("/hmget/h?filename=size", "hmget h filename size"),
+        ])
+    func argumentsInQuery(target: String, words: String) throws {
+        #expect(try get(target, rules, fields: Self.bearer).command.words.joined(separator: " ") == words)
+    }
+
     private func parts(_ planned: Planned) throws -> [[String]] {
         guard case .batch(let batch) = planned.plan else { throw Unexpected(description: "\(planned)") }
         return batch.takeParts().map { if case .command(let command) = $0 { command.words } else { ["refused"] } }

@@ -116,12 +116,15 @@ public struct GatewayCommand: Equatable {
         return options.values.preface != nil && !options.values.isPreface
     }
 
-    /// The command to run first; nil if there is none.
-    public var preface: GatewayCommand? {
-        guard hasPreface, let preface = presentation.options?.values.preface else { return nil }
-        var shown = presentation
-        shown.setOption(\.isPreface, true)
-        return GatewayCommand(again: preface.request, database: database, shown)
+    /// The commands to run first.
+    public var prefaces: [GatewayCommand] {
+        guard hasPreface, let last = presentation.options?.values.preface else { return [] }
+        return [last.existence, last].compactMap(\.self).map { preface in
+            var shown = presentation
+            shown.setOption(\.preface, preface)
+            shown.setOption(\.isPreface, true)
+            return GatewayCommand(again: preface.request, database: database, shown)
+        }
     }
 
     /// Runs the command as the Redis user `user`.

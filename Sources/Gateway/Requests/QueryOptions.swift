@@ -21,12 +21,15 @@ struct QueryOptions {
         }
     }
 
+    static func isOption(_ name: Span<UInt8>) -> Bool {
+        expiries.contains { ASCII.equalsIgnoringCase(name, $0) } || conditions.contains { ASCII.equalsIgnoringCase(name, $0) }
+    }
+
     private mutating func take(_ parameter: Span<UInt8>) {
         let equals: Int = ByteSearch.firstIndex(of: UInt8(ascii: "="), in: parameter) ?? parameter.count
         let name: Span<UInt8> = parameter.extracting(first: equals)
-        let isExpiry: Bool = Self.expiries.contains { ASCII.equalsIgnoringCase(name, $0) }
-        guard isExpiry || Self.conditions.contains(where: { ASCII.equalsIgnoringCase(name, $0) }) else { return }
-        hasExpiry = hasExpiry || isExpiry
+        guard Self.isOption(name) else { return }
+        hasExpiry = hasExpiry || Self.expiries.contains { ASCII.equalsIgnoringCase(name, $0) }
         arguments.append([UInt8](name))
         if equals + 1 < parameter.count { arguments.append(QueryText.decoded(parameter.extracting((equals + 1)..<parameter.count))) }
     }

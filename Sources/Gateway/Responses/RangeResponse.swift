@@ -11,9 +11,15 @@ enum RangeResponse {
             GatewayAnswer.unrenderable.append(shown.framing, rules, to: &output)
             return 502
         }
-        let total = Int(clamping: shown.options?.values.preface?.number ?? -1)
-        // Redis reports the same length for an empty string and a missing key.
-        if total == 0 { return GatewayResponse.appendMissing(shown, rules, from: start, to: &output) }
+        let preface: ReplyPreface? = shown.options?.values.preface
+        let total = Int(clamping: preface?.number ?? -1)
+        if total == 0, body.isEmpty {
+            guard preface?.existence?.number == 1 else { return GatewayResponse.appendMissing(shown, rules, from: start, to: &output) }
+            // An empty value has no part, so it is sent whole.
+            _ = GatewayResponse.appendHead(shown, 200, rules, hasTag: false, to: &output)
+            ContentLengthField(expecting: 0, in: &output).close(keepingBody: !shown.framing.omitsBody, in: &output)
+            return 200
+        }
         let status = body.isEmpty ? 416 : 206
         _ = GatewayResponse.appendHead(shown, status, rules, hasTag: false, to: &output)
         output.append("Content-Range: bytes " as StaticString)

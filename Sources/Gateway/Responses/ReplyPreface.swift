@@ -11,22 +11,32 @@ public final class ReplyPreface: Equatable {
         case range(ByteRange)
         /// PTTL
         case lifetime
+        /// EXISTS, because STRLEN says the same of an empty string and of a missing key.
+        case existence
     }
 
     let question: Question
     let key: [UInt8]
+    /// The query that goes before a range's.
+    let existence: ReplyPreface?
     /// The result; nil if there is none yet, or if it was not a number.
     private(set) var number: Int64?
 
     init(_ question: Question, key: [UInt8]) {
         self.question = question
         self.key = key
+        existence = if case .range = question { ReplyPreface(.existence, key: key) } else { nil }
     }
 
     /// The query as a request.
     var request: [UInt8] {
         var output: [UInt8] = []
-        let name = if case .range = question { "STRLEN" } else { "PTTL" }
+        let name: String =
+            switch question {
+            case .range: "STRLEN"
+            case .lifetime: "PTTL"
+            case .existence: "EXISTS"
+            }
         CommandWriter.append([Array(name.utf8), key], to: &output)
         return output
     }

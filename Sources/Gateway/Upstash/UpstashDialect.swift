@@ -222,9 +222,9 @@ struct UpstashDialect {
             let copy = [UInt8](body)
             arguments.append(copy)
         }
-        guard !QueryOptions(query).wouldBeValue(of: name.span, argumentCount: arguments.count) else { return refuse(.optionInPlaceOfValue) }
+        let countBeforeQuery: Int = arguments.count
         let second: [UInt8] = arguments.count > 1 ? arguments[1] : []
-        let asksForFile: Bool = FileParameters.areIn(query, ofCommand: name.span, second.span)
+        let asksForFile: Bool = FileParameters.areIn(query, ofCommand: name.span, second.span, argumentCount: countBeforeQuery)
         forEachPart(query, from: 0, UInt8(ascii: "&")) { part in
             guard !asksForFile || !FileParameters.include(part) else { return }
             guard part.count > 0, !part.begins(with: "_token="), !part.spells("encoding=base64") else { return }
@@ -232,6 +232,9 @@ struct UpstashDialect {
             arguments.append(Self.decoded(part.extracting(0..<equals)))
             if equals < part.count, equals + 1 < part.count { arguments.append(Self.decoded(part.extracting((equals + 1)..<part.count))) }
         }
+        // The query may bring the key and the value too.
+        let countBeforeOptions: Int = countBeforeQuery + arguments[countBeforeQuery...].prefix { !QueryOptions.isOption($0.span) }.count
+        guard !QueryOptions(query).wouldBeValue(of: name.span, argumentCount: countBeforeOptions) else { return refuse(.optionInPlaceOfValue) }
         guard arguments.count <= CommandPath.argumentCountMax else {
             return refuse(GatewayAnswer(status: 413, message: "the command has too many arguments"))
         }
