@@ -15,6 +15,12 @@ import Testing
         }
     }
 
+    @Test("a variable that a setting reads is not taken for a misspelled setting") func referencedVariable() {
+        let environment = ["MASTERGATE_PASSWORD": "kjh234kjhsdf98"]
+        #expect(SettingsFixture("upstream: r:1\nclient: {password: 'env:MASTERGATE_PASSWORD'}", environment: environment).errors() == [])
+        #expect(SettingsFixture("upstream: r:1", environment: environment).errors().count == 1)
+    }
+
     @Test("what anybody could guess is an error", arguments: ["${REDIS_PASSWORD}", "${PW:-}", "$(PW)", "\"${PW}\"", "  ", "\"\"", "\u{A0}"])
     func guessable(text: String) {
         for key in Self.keys {

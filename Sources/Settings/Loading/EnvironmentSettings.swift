@@ -9,12 +9,15 @@ enum EnvironmentSettings {
         ("PASS", .clientPassword), ("AUTH", .clientPassword), ("TOKEN", .httpToken), ("ACL", .httpACL), ("ALLOW", .clientAllow),
     ]
 
-    /// Returns the entries. An unknown variable with our prefix is an error if it resembles a setting's or a guard's, and otherwise a warning.
-    static func entries(_ environment: [String: String], _ errors: inout [SettingsError]) -> [SettingEntry] {
+    /// An unknown variable with our prefix is an error if it resembles a setting's or a guard's, and otherwise a warning.
+    ///
+    /// - Parameter entries: those of all sources. A variable that one of them reads by `env:` is not unknown.
+    static func checkNames(in environment: [String: String], beside entries: [SettingEntry], _ errors: inout [SettingsError]) {
+        let references: Set<String> = Set(entries.flatMap(\.items).map { SecretReference($0.text).text })
         let prefix = SettingKey.environmentPrefix
         let known = SettingKey.all.flatMap(\.environmentNames)
         for (name, value) in environment.sorted(by: <) where name.hasPrefix(prefix) && !(known + others).contains(name) {
-            guard !isServiceLink(name, value) else { continue }
+            guard !isServiceLink(name, value), !references.contains("env:" + name) else { continue }
             let suffix = String(name.dropFirst(prefix.count))
             if SettingKey.all.contains(where: { $0.type.isSecret && $0.environmentNames.contains { $0 + "_FILE" == name } }) {
                 errors.append(SettingsError(.environment(name), key: "", "unknown variable; write \(name.dropLast("_FILE".count))=file:PATH"))
@@ -29,6 +32,9 @@ enum EnvironmentSettings {
                 errors.append(.warning(.environment(name), key: "", "is not a setting, and has no effect; mastergate --help-all lists the variables"))
             }
         }
+    }
+
+    static func entries(_ environment: [String: String], _ errors: inout [SettingsError]) -> [SettingEntry] {
         var entries: [SettingEntry] = []
         for key in SettingKey.all {
             let given = key.environmentNames.filter { environment[$0] != nil }

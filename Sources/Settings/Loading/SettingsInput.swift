@@ -59,7 +59,10 @@ package struct SettingsInput {
             }
         }
         entries += EnvironmentSettings.entries(environment, &errors)
-        entries += flagEntries(&errors)
+        var flagErrors: [SettingsError] = []
+        entries += flagEntries(&flagErrors)
+        EnvironmentSettings.checkNames(in: environment, beside: entries, &errors)
+        errors += flagErrors
         errors += GuardEntries(entries).remarks
         let stronger = AddressURLs.expanded(entries[webdisCount...].filter { !GuardEntries.isMissingSecret($0) }, &errors)
         let superseded = Self.webdisKeys(supersededBy: stronger).map(\.path)
