@@ -27,6 +27,8 @@ final class AbsentWorkers: RouteSink, WatchEvents {
         pools.all[pool].context.loop.atTurnEnd { done(PoolCounters()) }
     }
 
+    func countInFlight(atHeldPool pool: Int, _ done: @escaping (Int) -> Void) { pools.all[pool].context.loop.atTurnEnd { done(0) } }
+
     func open(pool: Int, generation: UInt64, to address: SocketAddress, serverName: String, serversID: Int, doubts: [Int]) {
         let context = pools.all[pool].context
         context.loop.atTurnEnd { context.routes.loopServes(0, generation) }
@@ -37,7 +39,7 @@ final class AbsentWorkers: RouteSink, WatchEvents {
     func topologyChanged(_ topology: Topology, ofPool pool: Int) {}
     func watchSpeaks(from address: String) {}
     func connectionFellSilent(to server: SocketAddress) {}
-    func processWasFound(_ runID: String?, at address: SocketAddress) {}
+    func processWasFound(_ runID: String?, at address: SocketAddress, formerAskedAt: Int) {}
     func readServersChanged(_ servers: ReadServers?, ofPool pool: Int) {}
     func clusterChanged(_ map: ClusterMap, ofPool pool: Int) {}
     func routingChanged() {}

@@ -86,7 +86,7 @@ package struct RequiredRights: Equatable {
         if !moves.isEmpty { watch += Self.needed("moves_to", "function|list", "function|load x", "client|setname x") }
         if !moves.isEmpty { watch += Self.optional("moves_to", "select 0", "scan 0") }
         if pool.move != nil { watch += Self.needed("moves_to", "role") }
-        if settings.hasStandaloneRoute(to: pool) {
+        if PoolUses(settings).hasStandaloneRoute(to: pool.name) {
             links += Self.needed("standalone routes", "eval x 0", "eval_ro x 0", "scan 0", "command|getkeys get x")
             links += Self.optional("standalone routes", "script|load x")
         }

@@ -23,8 +23,8 @@ public struct LinkJournal: ~Copyable {
         public var holdMilliseconds = 0
         /// The hold counts from here for all writes, if that is earlier than their own wait.
         public var lacksReplicasSince: Int?
-        /// Returns whether to drop the write that begins that many bytes before the end, as its client has left. Nil unless writes have waited for long.
-        public var dropsWrite: ((_ bytesLeft: Int) -> Bool)?
+        /// Returns whether to drop the write that begins that many bytes before the end, as nobody awaits it. Nil unless writes have waited for long.
+        public var dropsWrite: ((_ bytesLeft: Int, _ mayBlock: Bool) -> Bool)?
         /// Returns the marker to make now; nil if there can be none.
         public var marker: (_ database: Int) -> Marker? = { _ in nil }
         /// The tag of the master's markers.
@@ -214,7 +214,9 @@ public struct LinkJournal: ~Copyable {
         let opens = !sorter.isInTransaction && piece.kind == .multi && !sorter.isReadOnlyTransaction(rest)
         let writes = isExec ? sorter.queued.writes : piece.writes || opens
         let waits = writes || holdsReads && (isExec ? sorter.queued.readsData : piece.readsData)
-        if writes, !opens, !sorter.isInTransaction || isExec, conditions.dropsWrite?(rest.count) == true {
+        if writes, !opens, !sorter.isInTransaction || isExec,
+            conditions.dropsWrite?(rest.count, piece.kind.blocks(rest.extracting(first: piece.byteCount))) == true
+        {
             refused = (isExec, 0)
             return true
         }

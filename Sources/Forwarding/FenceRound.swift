@@ -42,7 +42,7 @@ public struct FenceRound<Place: Equatable> {
             haveAllCut || !loops.contains { $0.served == generation }, "A loop serves the new master before all have cut their links to the old one")
     }
 
-    private var haveAllCut: Bool { loops.allSatisfy(\.hasCut) }
+    private var haveAllCut: Bool { loops.allSatisfy { $0.hasCut } }
 
     /// Whether every loop serves clients on the current route.
     public var isOpen: Bool { place != nil && haveAllCut && holds.isEmpty && loops.allSatisfy { $0.served == generation } }

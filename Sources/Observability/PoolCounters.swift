@@ -5,8 +5,6 @@ package struct PoolCounters: Sendable, Equatable {
     package var clientsWaiting = 0
     /// The clients that have waited for the master, each once in an outage.
     package var clientsHeld = 0
-    /// Commands in flight now while nothing more is sent to the master; blocking commands are left out.
-    package var inFlightWhileHeld = 0
     /// Commands answered with `-NOMASTER` or 503: not executed.
     package var refusedNoMaster = 0
     /// Commands whose link was lost before their reply, so that nobody knows whether they were executed.
@@ -78,7 +76,6 @@ package struct PoolCounters: Sendable, Equatable {
         clients += other.clients
         clientsWaiting += other.clientsWaiting
         addOutcomes(of: other)
-        inFlightWhileHeld += other.inFlightWhileHeld
         scansRestarted += other.scansRestarted
         readOnlyReplies += other.readOnlyReplies
         blockingPops += other.blockingPops

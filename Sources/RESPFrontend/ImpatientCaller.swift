@@ -16,7 +16,10 @@ struct ImpatientCaller {
     }
 
     func arrived(_ byteCount: Int) { state.heldWrites.arrived(byteCount, now: now, patience: patience) }
-    func lackedMaster() { state.heldWrites.lackedMaster() }
+    func lackedMaster() { if client.dispatcher.wait == .link { state.heldWrites.lackedMaster() } }
+
+    /// The handshake of a new link is no wait for a master. The input may be old only because the client's own command has blocked.
+    func noteWait() { if client.dispatcher.isHeld(at: client.pool, now: now) { lackedMaster() } }
 
     func returned(_ requests: [ReturnedRequest]) {
         state.heldWrites.returned(requests, sentAt: now - client.silentMilliseconds, client.context.kinds)

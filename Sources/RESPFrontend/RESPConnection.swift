@@ -167,7 +167,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         begunSlowPath.input.append(bytes)
         guard let caller = ImpatientCaller(self) else { return }
         caller.arrived(bytes.count)
-        if dispatcher.wait == .link { caller.lackedMaster() }
+        caller.noteWait()
     }
 
     func streamReachedEnd(_ socket: StreamSocket) {
@@ -624,9 +624,11 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var isRefusing: Bool { slowPath.map { $0.refusal == .overdue || $0.refusal == .abandoned } ?? false }
     var patienceMilliseconds: Int? { session.library?.patienceMilliseconds.flatMap { context.settings.failover.isHoldDefault ? $0 : nil } }
 
+    func hasGivenUp(afterMilliseconds waited: Int) -> Bool { patienceMilliseconds.map { waited >= $0 } ?? false }
+
     func waitForLink() {
         dispatcher.wait(for: .link, at: pool, self)
-        ImpatientCaller(self)?.lackedMaster()
+        ImpatientCaller(self)?.noteWait()
     }
 
     func awaitOwnLink() { flags[.awaitsOwnLink] = true }
@@ -651,7 +653,12 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     var goesFirst: Bool { session.needsRestoration }
     var waitingClient: RequestLedger.Owner? { owner }
     func masterMayBeReachable() { proceed() }
-    func masterWasLost() { closeWhenSettled() }
+
+    func masterWasLost() {
+        ImpatientCaller(self)?.lackedMaster()
+        closeWhenSettled()
+    }
+
     func searchEnded() { proceed() }
 
     func mayHaveLeftUnseen() -> Bool { dispatcher.departure.isChecked && waiting.checksDeparture() }
@@ -663,7 +670,9 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     func giveUpWaiting(now: Int) {
-        if !flags[.isProcessing], ImpatientCaller(self)?.abandonedBytes() != nil { processPending() }
+        let caller: ImpatientCaller? = ImpatientCaller(self)
+        caller?.noteWait()
+        if !flags[.isProcessing], caller?.abandonedBytes() != nil { processPending() }
         closeWhenSettled()
         // Restoring state has no time limit, and uses up none of the next request's, because nobody is waiting for it.
         guard hasPendingRequests || !session.needsRestoration else { return dispatcher.restartWait(now: now) }

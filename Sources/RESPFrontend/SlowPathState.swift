@@ -21,7 +21,7 @@ final class SlowPathState {
     var pops: WorkerPops.State = WorkerPops.State()
     private(set) var retries: RetryQueue?
     /// The login that a master is checking.
-    var login: MasterQuestion?
+    var login: MasterQuestion? { didSet { oldValue?.abandon() } }
     var selection: SelectQuestion? { didSet { oldValue?.end() } }
     /// Nil unless the client's subscriptions are being restored on its own link.
     var subscriberTicket: AwaitedSubscribers.Ticket?

@@ -40,12 +40,11 @@ struct WorkerPops {
         state.pops.trial.removeAll(keepingCapacity: true)
         guard PopTrial.append(pop.bindMemory(to: UInt8.self).span, to: &state.pops.trial) else { return false }
         let seen: Dispatcher.Client = RequestSender(client: client).seen(with: client.session.state)
-        guard case .ready(let link) = client.dispatcher.sharedLink(at: pool, for: seen), link.submit(trial: state.pops.trial, for: client.owner)
-        else {
-            return false
-        }
         state.pops.pop.removeAll(keepingCapacity: true)
         state.pops.pop.append(contentsOf: pop)
+        guard case .ready(let link) = client.dispatcher.sharedLink(at: pool, for: seen),
+            link.submit(trial: state.pops.trial, of: state.pops.pop, for: client.owner)
+        else { return false }
         pool.context.writes.sent(pop, of: client.owner, to: pool)
         client.stopWaiting()
         client.session.shared(1)

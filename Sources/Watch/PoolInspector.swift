@@ -81,7 +81,7 @@ package struct PoolInspector {
             pool.settings, pool.watch.topology, holdMilliseconds: pool.finder?.holdMilliseconds ?? pool.context.settings.failover.holdMilliseconds)
         evidence.cluster = pool.finder?.cluster
         evidence.outage = outage(of: pool)
-        evidence.areLinksRefused = pools.areLinksRefused(of: pool)
+        evidence.areLinksRefused = pool.areLinksRefused
         evidence.otherMasterNames = pool.sentinels?.names(inPlaceOf: pool.settings.masterName)
         evidence.moveProblem = moveProblem(of: pool)
         evidence.writes = pools.writeFacts(of: pool)
@@ -91,9 +91,8 @@ package struct PoolInspector {
         evidence.answersUnknown = answersUnknown(pool)
         let listen = pool.context.settings.listen
         evidence.checksClientPasswords = listen.credentials != nil && !(listen.addresses + listen.tlsAddresses).isEmpty
-        let routes = pool.context.settings.pools.flatMap(\.routes)
-        evidence.isOnlyMirror = routes.contains { $0.mirrors.contains { $0.pool == pool.name } } && !routes.contains { $0.pool == pool.name }
-        evidence.hasStandaloneRoute = pool.context.settings.hasStandaloneRoute(to: pool.settings)
+        evidence.isOnlyMirror = pools.uses.isOnlyMirror(pool.name)
+        evidence.hasStandaloneRoute = pools.uses.hasStandaloneRoute(to: pool.name)
         evidence.nowSeconds = MonotonicClock.wallMilliseconds() / 1000
         evidence.machines = machines(of: pool)
         evidence.idleSentinels = pool.sentinels?.idlers(beside: pool.settings.masterName) ?? []
@@ -142,10 +141,8 @@ package struct PoolInspector {
     }
 
     private func answersUnknown(_ pool: WatchedPool) -> Bool {
-        let settings = pool.context.settings
-        let routed = settings.pools.filter { target in pool.settings.routes.contains { $0.pool == target.name } }
-        let areWritesConfirmed = (routed.isEmpty ? [pool.settings] : routed).allSatisfy(\.redis.writes.areConfirmed)
-        return settings.failover.keepsConnections && !settings.failover.isDirect && !areWritesConfirmed
+        let failover = pool.context.settings.failover
+        return failover.keepsConnections && !failover.isDirect && !pools.uses.confirmsWrites(pool.settings)
     }
 
     private func monitors(of pool: WatchedPool) -> [PoolPicture.Monitor] {
@@ -193,7 +190,7 @@ package struct PoolInspector {
         guard pool.isAnswering else { return nil }
         let role: ServerRole? = pool.watch.topology.master.flatMap { pool.context.observers[$0.endpoint]?.record.role }
         if role == .undisclosed, pool.context.isPasswordMissing { return pool.context.passwordAdvice }
-        return pools.areLinksRefused(of: pool) ? "Redis refuses the login for clients' commands: see \(pool.context.linkCredentials)" : nil
+        return pool.areLinksRefused ? "Redis refuses the login for clients' commands: see \(pool.context.linkCredentials)" : nil
     }
 
     private func reasonForHold(of pool: WatchedPool) -> String {

@@ -203,7 +203,7 @@ import Testing
         #expect(link.send("INCR a", "DECR b", "MULTI", "INCR c", "EXEC", "INCR d") == [])
         let departed = JournalDriver.bytes(["INCR d"]).count + 1...JournalDriver.bytes(["DECR b", "MULTI", "INCR c", "EXEC", "INCR d"]).count
         link.conditions.mayWrite = true
-        link.conditions.dropsWrite = { departed.contains($0) }
+        link.conditions.dropsWrite = { bytesLeft, _ in departed.contains(bytesLeft) }
         #expect(link.send().filter { $0 != "ClienT" && $0 != "PexpireaT" } == ["INCR", "PinG", "MULTI", "INCR", "DiscarD", "INCR"])
     }
 

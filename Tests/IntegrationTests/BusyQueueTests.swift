@@ -37,8 +37,7 @@ extension RealServers {
             "a pop on the shared link is answered as a direct one",
             arguments: ["2", "3"],
             [
-                ["LPUSH jobs x", "BLPOP urgent jobs 1.5"], ["LPUSH jobs x", "BRPOPLPUSH jobs taken 0"],
-                ["LPUSH jobs x", "BLMOVE jobs taken LEFT RIGHT 1"],
+                ["LPUSH jobs x", "BLPOP urgent jobs 1.5"], ["LPUSH jobs x", "BRPOP jobs 0"],
                 ["XADD stream * a b", "XREADGROUP GROUP block c COUNT 1 BLOCK 0 STREAMS stream >"],
             ])
         func asDirect(version: String, lines: [String]) throws {
@@ -128,6 +127,22 @@ extension RealServers {
             for worker in leaving { #expect((try? worker.reply())?.elements == nil) }
             #expect(try staying.reply() == .integer(2))
             try Patience.wait("the jobs") { try direct.command("LRANGE", "jobs", "0", "-1") == .array([.bulk("a"), .bulk("b"), .bulk("c")]) }
+        }
+
+        @Test("a user who could not put a job back never pops on the shared link") func withoutPush() throws {
+            let redis = try RedisServer()
+            let proxy = try redis.mastergate(Self.oneLink)
+            let (worker, direct) = (try proxy.resp(), try redis.client())
+            try direct.command("ACL", "SETUSER", "worker", "on", ">a-password", "~*", "+@all", "-rpush")
+            try worker.command("AUTH", "worker", "a-password")
+            try warm(worker, direct, pop: ["BLPOP", "jobs", "0"])
+            let trials = try calls(of: "exec", at: direct)
+            for number in 0..<200 {
+                try direct.command("LPUSH", "jobs", "\(number)")
+                #expect(try run(Self.pop, by: worker) == job("\(number)"))
+            }
+            #expect(try calls(of: "exec", at: direct) == trials)
+            #expect(try direct.command("DBSIZE") == .integer(0))
         }
 
         @Test("a lost link ends a tried pop as it ends a blocked one") func lostLink() throws {

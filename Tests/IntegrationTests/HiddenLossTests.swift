@@ -34,6 +34,17 @@ extension RealServers {
             #expect(try impatient.command("EXISTS", "impatient") == .integer(isHoldSet ? 1 : 0))
         }
 
+        @Test("a write behind such a client's own blocking command runs, although it needs a new link") func behindOwnCommand() throws {
+            let redis = try RedisServer()
+            let proxy = try redis.mastergate([])
+            let client = try proxy.resp()
+            #expect(try client.command("CLIENT", "SETINFO", "LIB-NAME", "GlidePy") == .ok)
+            try client.stream.write(
+                CommandWriter.encode("BLPOP", "q", "0.4") + CommandWriter.encode("SELECT", "1") + CommandWriter.encode("INCR", "n"))
+            _ = try client.reply()
+            #expect(try [client.reply(), client.reply()] == [.ok, .integer(1)])
+        }
+
         @Test("a subscriber of key events is disconnected if the new server has them switched off", arguments: ["master", "prefer_replica"])
         func keyEvents(policy: String) throws {
             let redis = try RedisServer()

@@ -68,7 +68,6 @@ import Testing
         pool.clients = 51
         pool.clientsWaiting = 52
         pool.clientsHeld = 53
-        pool.inFlightWhileHeld = 54
         pool.refusedNoMaster = 55
         pool.unknownOutcomes = 56
         pool.requestsRunAgain = 57
@@ -106,7 +105,7 @@ import Testing
     @Test("adding sums up every field")
     func add() {
         let before = numbers(filled)
-        #expect(before.count == 142)
+        #expect(before.count == 140)
         // A field that this test does not fill could be missing from the sum without being noticed.
         #expect(before.values.allSatisfy { $0 > 0 }, "not filled: \(before.filter { $0.value == 0 }.keys)")
         var sum = filled

@@ -12,6 +12,9 @@ import Testing
     private static let seeds = Seeds.range(count: 40)
     /// Only the first seeds and this one are known to have every outcome.
     private static let seedThatReplacesSentinel: UInt64 = 67
+    /// Each has a rare order of events: a login at a loop without links after a partition, a restart behind a partition, logins at a frozen
+    /// master, and a write that awaits a replica for longer than its caller.
+    private static let rareSeeds: [UInt64] = [45, 52, 679_350_542, 918_274_018]
     private static let hasEveryOutcome = seeds.lowerBound == 0 && seeds.count >= 40
 
     @Test("clients are told the truth, and once all is healthy the right master is served without a hold") func storms() throws {
@@ -48,6 +51,12 @@ import Testing
         let decisions = ["higher epoch", "lower epoch", "suspension", "unconfirmed", "promotion", "succession", "handover", "pause"]
         let departures = ["fin in a hold", "reset in a hold", "gives up"]
         #expect(Set(replies + decisions + departures).subtracting(outcomes) == [])
+    }
+
+    @Test("rare orders of events end well") func rareOrders() throws {
+        for seed in Self.rareSeeds.prefix(Soak.quickShare(of: Self.rareSeeds.count)) {
+            #expect(try World.run(seed: seed) { try Storm($0).play() } == [], "STORM_SEED=\(seed)")
+        }
     }
 
     /// Swift orders dictionaries differently in each process unless the variable says otherwise.

@@ -12,8 +12,15 @@ public enum PopTrial {
         case refused
     }
 
-    /// A job that these take for a client that has left can be put back, or stays with the server.
-    private static let names: [StaticString] = ["BRPOP", "BLPOP", "BRPOPLPUSH", "BLMOVE", "XREADGROUP"]
+    public enum ListEnd: Sendable {
+        case left, right
+
+        /// The command that puts a job back there.
+        public var push: String { self == .left ? "LPUSH" : "RPUSH" }
+    }
+
+    /// A job that these take for a client that has left can be put back, or stays pending at the server.
+    private static let names: [StaticString] = ["BRPOP", "BLPOP", "XREADGROUP"]
     private static let bytesMax: Int = 4 << 10
     private static let timeoutDigitsMax: Int = 12
     /// Spelled as ``OwnCommand`` does.
@@ -26,6 +33,7 @@ public enum PopTrial {
     public static func append(_ request: Span<UInt8>, to output: inout [UInt8]) -> Bool {
         guard request.count <= bytesMax, let frame = RequestScanner.wholeRequest(request, limits: .checkedBefore),
             names.contains(where: { ASCII.equalsIgnoringCase(request.extracting(frame.name), $0) }),
+            listEnd(of: request, frame) != nil || !CommandKind.hasArgument(request, "NOACK"),
             let timeout = BlockingRequest.timeout(in: request), isSurelyValid(request.extracting(timeout.text), isInSeconds: timeout.isInSeconds)
         else { return false }
         output.append(opening)
@@ -35,6 +43,16 @@ public enum PopTrial {
         output.append(request, in: timeout.argument.upperBound..<request.count)
         output.append(ending)
         return true
+    }
+
+    /// Returns where a pop takes its job; nil if it reads a stream.
+    public static func listEnd(of pop: Span<UInt8>) -> ListEnd? {
+        RequestScanner.wholeRequest(pop, limits: .checkedBefore).flatMap { listEnd(of: pop, $0) }
+    }
+
+    private static func listEnd(of pop: Span<UInt8>, _ frame: RequestFrame) -> ListEnd? {
+        let name: Span<UInt8> = pop.extracting(frame.name)
+        return ASCII.equalsIgnoringCase(name, "BLPOP") ? .left : ASCII.equalsIgnoringCase(name, "BRPOP") ? .right : nil
     }
 
     /// Redis does not see this timeout, and so cannot refuse it.
@@ -80,9 +98,7 @@ public enum PopTrial {
     ///
     /// - Parameter replies: all replies to the trial.
     public static func undoing(_ pop: [UInt8], after replies: [UInt8]) -> [UInt8]? {
-        guard let name = RequestArguments.all(of: pop.span).first, case .taken(let place) = outcome(of: replies.span) else { return nil }
-        let isLeft: Bool = ASCII.equalsIgnoringCase(name, "BLPOP")
-        guard isLeft || ASCII.equalsIgnoringCase(name, "BRPOP") else { return nil }
-        return OwnCommand.encode(isLeft ? "LPUSH" : "RPUSH", RequestArguments.all(of: replies.span.extracting(place)))
+        guard let end = listEnd(of: pop.span), case .taken(let place) = outcome(of: replies.span) else { return nil }
+        return OwnCommand.encode(end.push, RequestArguments.all(of: replies.span.extracting(place)))
     }
 }

@@ -198,12 +198,13 @@ public struct RequestLedger: ~Copyable {
         return true
     }
 
-    /// Returns the owner of the kept byte that is `byteCount` bytes before the end; nil if fewer bytes are kept.
-    public func owner(ofLast byteCount: Int) -> Owner? {
+    /// Returns the owner of the kept byte that is `byteCount` bytes before the end, and its age in milliseconds; nil if fewer are kept.
+    public func sender(ofLast byteCount: Int, now: Int) -> (owner: Owner, waited: Int)? {
         var left: Int = byteCount
         for index in (0..<used).reversed() {
-            left -= Int(ring[(head + index) & mask].byteCount)
-            if left <= 0 { return ring[(head + index) & mask].owner }
+            let entry: Entry = ring[(head + index) & mask]
+            left -= Int(entry.byteCount)
+            if left <= 0 { return (entry.owner, Int(UInt32(truncatingIfNeeded: now) &- entry.sentAt)) }
         }
         return nil
     }

@@ -1,6 +1,7 @@
 import EventLoop
 import HTTPFrontend
 import Observability
+import Watch
 
 /// Collects counters and other facts from the worker loops on request.
 extension ControlPlane {
@@ -43,12 +44,33 @@ extension ControlPlane {
         ask(awakeMailboxes, question) { [self, dormant = dormantLoops.counters.values] answers in done(sum(answers + dormant)) }
     }
 
+    /// Passes the counters of some pools to `done`, in their order. The cost does not depend on the other pools.
+    func collectCounters(of wanted: [WatchedPool], _ done: @escaping ([PoolCounters]) -> Void) {
+        let indices: [Int] = wanted.map(\.context.pool)
+        let question: @Sendable (Worker) -> [PoolCounters] = { worker in
+            indices.map { worker.context.pools.dropFirst($0).first?.snapshot ?? PoolCounters() }
+        }
+        let dormant: [[PoolCounters]] = dormantLoops.counters.values.map { loop in indices.map { loop.pools.dropFirst($0).first ?? PoolCounters() } }
+        ask(awakeMailboxes, question) { [self] answers in
+            let loops: [LoopCounters] = (answers + dormant).map { pools in
+                var counters = LoopCounters()
+                counters.pools = pools
+                return counters
+            }
+            done(sum(loops, of: wanted).pools)
+        }
+    }
+
     /// Returns the sum of the loops' counters, with those of nodes at their clusters.
-    func sum(_ loops: [LoopCounters]) -> LoopCounters {
+    ///
+    /// - Parameter counted: the pools that the counters hold, unless they hold all.
+    func sum(_ loops: [LoopCounters], of counted: [WatchedPool]? = nil) -> LoopCounters {
         var sum = LoopCounters()
         for loop in loops { sum.add(loop) }
-        let clusters = pools.all.enumerated().compactMap { index, pool in pool.cluster.map { (index, $0) } }
-        let servers = pools.all.indices.filter { !pools.all[$0].settings.source.isCombined }
+        let counted: [WatchedPool] = counted ?? pools.all
+        let places: [Int: Int] = Dictionary(uniqueKeysWithValues: zip(counted.map(\.context.pool), counted.indices))
+        let clusters = counted.enumerated().compactMap { index, pool in pool.cluster.flatMap { places[$0] }.map { (index, $0) } }
+        let servers = counted.indices.filter { !counted[$0].settings.source.isCombined }
         sum.assignNodes(to: Dictionary(uniqueKeysWithValues: clusters), servers: Set(servers))
         return sum
     }

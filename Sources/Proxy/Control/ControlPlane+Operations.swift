@@ -70,7 +70,7 @@ extension ControlPlane {
             return awaitReplies(from: [pool], until: deadline) { [self] owed in awaitReplies(from: mirroring, until: deadline) { _ in done(owed) } }
         }
         // Routes share their links with other services, so only their clients know what is in flight.
-        let inFlight: Polls.Count = { [self] counted in collectCounters(ofPool: pool.context.pool) { counted($0.inFlightWhileHeld) } }
+        let inFlight: Polls.Count = { [self] in countInFlight(atHeldPool: pool.context.pool, $0) }
         polls.awaitZero(until: deadline, of: inFlight) { [self] owed in awaitReplies(from: [pool], until: deadline) { copies in done(owed + copies) }
         }
     }

@@ -270,8 +270,8 @@ extension ControlPlane: WatchEvents {
         }
     }
 
-    func processWasFound(_ runID: String?, at address: SocketAddress) {
-        guard dormantLoops.processes.found(runID, at: address) else { return }
+    func processWasFound(_ runID: String?, at address: SocketAddress, formerAskedAt: Int) {
+        guard dormantLoops.processes.found(runID, at: address, formerAskedAt: formerAskedAt) else { return }
         for worker in awakeMailboxes {
             worker.post { [processes = dormantLoops.processes] in $0.context.processes = processes }
         }
@@ -281,13 +281,20 @@ extension ControlPlane: WatchEvents {
         for worker in workerMailboxes { worker.post { $0.watchSpeaks(from: Array(address.utf8)) } }
     }
 
-    func collectCounters(ofPool pool: Int, _ done: @escaping (PoolCounters) -> Void) {
-        let routed = pools.leading(to: pool)
-        collectCounters { all in
-            var counters = all.pools.indices.contains(pool) ? all.pools[pool] : PoolCounters()
-            for other in routed where all.pools.indices.contains(other) { counters.addOutcomes(of: all.pools[other]) }
+    func collectCounters(ofPool index: Int, _ done: @escaping (PoolCounters) -> Void) {
+        let owners: [WatchedPool] = [pools.all[index]] + pools.leading(to: pools.all[index])
+        collectCounters(of: owners + owners.flatMap(\.nodes)) { all in
+            var counters: PoolCounters = all[0]
+            for other in all[1..<owners.count] { counters.addOutcomes(of: other) }
             done(counters)
         }
+    }
+
+    func countInFlight(atHeldPool index: Int, _ done: @escaping (Int) -> Void) {
+        let pool: WatchedPool = pools.all[index]
+        let servers: [Int] = [index] + (pool.settings.source.isCombined ? [] : pool.nodes.map(\.context.pool))
+        let question: @Sendable (Worker) -> Int = { $0.inFlightCount(atHeld: servers) }
+        ask(awakeMailboxes, question) { done($0.reduce(0, +)) }
     }
 }
 

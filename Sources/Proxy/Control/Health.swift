@@ -29,6 +29,7 @@ final class Health {
     private var tick = 0
     private var log = FindingLog()
     private var readyLine = ReadyLine()
+    private var isReviewDue: Bool = false
     /// By the index of the pool.
     private var droppedCopies: [Int] = []
     private var droppingPools: Set<Int> = []
@@ -63,7 +64,17 @@ final class Health {
     func stop() { timer = nil }
 
     /// A loop that begins to serve is the usual last step. Each tick covers the others, such as a late node of a cluster.
-    func reviewReadiness() { readyLine.writeIfDue(control) }
+    ///
+    /// Thousands of pools report together, and a review visits all of them. So there is one for each turn.
+    func reviewReadiness() {
+        guard !isReviewDue else { return }
+        isReviewDue = true
+        control.loop.atTurnEnd { [weak self] in
+            guard let self else { return }
+            isReviewDue = false
+            readyLine.writeIfDue(control)
+        }
+    }
 
     /// Checks `pool` afresh, and passes on why a planned failover would end badly; nil if nothing says so.
     func vetFailover(of pool: WatchedPool, _ done: @escaping (Finding?) -> Void) {

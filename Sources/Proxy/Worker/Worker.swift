@@ -449,13 +449,18 @@ final class Worker {
         counters.turns = turns.counts
         counters.httpLatencies = http.meter.latencies.counts
         counters.pools = context.pools.map(\.snapshot)
-        guard includingBuffers || context.pools.contains(where: { !$0.hasRoute }) else { return counters }
-        for client in clients {
-            counters.clientBufferBytes += client.bufferedBytes
-            if !client.pool.hasRoute { counters.pools[client.pool.index].inFlightWhileHeld += client.inFlightWhileHeld }
-            for (pool, count) in client.inFlightAtHeldPools { counters.pools[pool].inFlightWhileHeld += count }
-        }
+        if includingBuffers { counters.clientBufferBytes += clients.reduce(0) { $0 + $1.bufferedBytes } }
         return counters
+    }
+
+    /// Returns how many commands are in flight at those of `pools` that have no route. It visits every connection.
+    func inFlightCount(atHeld pools: [Int]) -> Int {
+        var sum: Int = 0
+        for client in clients {
+            if !client.pool.hasRoute, pools.contains(client.pool.index) { sum += client.inFlightWhileHeld }
+            for (pool, count) in client.inFlightAtHeldPools where pools.contains(pool) { sum += count }
+        }
+        return sum
     }
 }
 

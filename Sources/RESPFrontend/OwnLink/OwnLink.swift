@@ -168,6 +168,10 @@ final class OwnLink: UpstreamLinkOwner {
         return true
     }
 
+    func hasGivenUp(onLast byteCount: Int, blockedSince: Int) -> Bool {
+        client.hasGivenUp(afterMilliseconds: context.loop.nowMilliseconds - blockedSince)
+    }
+
     var awaitedReplyCount: Int? { pin.map { $0.areRepliesCounted ? $0.awaitedCount : 0 } ?? 0 }
     var hasOnlyBlockingCommand: Bool { client.session.isBlocking && client.session.awaitedCount == 1 && replies.isClean }
 

@@ -1,8 +1,6 @@
 extension Settings {
     /// A route that a move will make counts too.
-    private var standaloneRoutes: [Route] { (pools.flatMap(\.routes) + plannedMoves.map(\.route)).filter(\.isStandalone) }
-
-    package func hasStandaloneRoute(to pool: Pool) -> Bool { standaloneRoutes.contains { $0.pool == pool.name } }
+    var standaloneRoutes: [Route] { (pools.flatMap(\.routes) + plannedMoves.map(\.route)).filter(\.isStandalone) }
 
     /// Warnings about standalone routes with different tags to the same servers.
     var standaloneWarnings: [String] {

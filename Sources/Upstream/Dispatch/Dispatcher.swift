@@ -316,6 +316,13 @@ public struct Dispatcher {
         if pool.server !== pool { pool.serverGroup?.follow(pool.server) }
     }
 
+    /// Returns whether the wait for a link is one for a master, or has lasted longer than a handshake does.
+    public func isHeld(at pool: UpstreamPool, now: Int) -> Bool {
+        let server: UpstreamPool = pool.awaited
+        let lacksMaster: Bool = server.lacksMaster || server.links.isLost || server.subscribers.holdBackCommands()
+        return lacksMaster || waitingSince.milliseconds(until: now) > server.pace.graceMilliseconds
+    }
+
     /// Lets the client's own wait count from now. An outage counts on.
     public mutating func restartWait(now: Int) { waitingSince = ShortStamp(now) }
 

@@ -313,12 +313,18 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     }
 
     /// Sends a ``PopTrial``, which counts as one request. Returns false if this link takes none, or not yet. The link must be ready.
-    public func submit(trial: [UInt8], for owner: RequestLedger.Owner) -> Bool {
+    public func submit(trial: [UInt8], of pop: [UInt8], for owner: RequestLedger.Owner) -> Bool {
         // A write that waits for replicas cannot be cancelled for one client.
         guard role.isShared, !confirmsWrites, !pool.isCutOff, link?.confirmed == nil else { return false }
         guard pool.transactions.includes(state.identity) else {
             TransactionTrial.begin(as: state, at: pool)
             return false
+        }
+        if let end = PopTrial.listEnd(of: pop.span) {
+            let right = TransactionTrust.PushRight(of: state.identity, at: end)
+            let mayPush: Bool? = pool.transactions.pushRights[right]
+            if mayPush == nil { TransactionTrial.tryPush(right, undoing: pop, as: state, at: pool) }
+            guard mayPush == true else { return false }
         }
         trial.withUnsafeBytes { bytes in
             willSend(bytes, count: 1)
@@ -770,9 +776,18 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         }
     }
 
+    /// A rewritten request has another length on the link than in the ledger.
+    private func sender(ofLast byteCount: Int) -> (owner: RequestLedger.Owner, waited: Int)? {
+        translations.isEmpty && slices == nil ? session.ledger.sender(ofLast: byteCount, now: loop.nowMilliseconds) : nil
+    }
+
+    public func hasGivenUp(onLast byteCount: Int, blockedSince: Int) -> Bool {
+        guard let (owner, waited) = sender(ofLast: byteCount) else { return false }
+        return clients[owner]?.hasGivenUp(afterMilliseconds: min(waited, loop.nowMilliseconds - blockedSince)) ?? false
+    }
+
     public func dropsWrite(ofLast byteCount: Int) -> Bool {
-        // A rewritten request has another length on the link than in the ledger.
-        guard translations.isEmpty, slices == nil, let owner = session.ledger.owner(ofLast: byteCount), owner != .nobody else { return false }
+        guard let owner = sender(ofLast: byteCount)?.owner, owner != .nobody else { return false }
         guard let client = clients[owner] else { return true }
         guard client.hasEnded else { return false }
         client.writeWasDropped()

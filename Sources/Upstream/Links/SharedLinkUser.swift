@@ -30,6 +30,8 @@ public protocol SharedLinkUser: AnyObject {
     var hasEnded: Bool { get }
     /// A write was not sent, because its client has ended. Nothing more may be sent for that client, or later writes would run without it.
     func writeWasDropped()
+    /// Returns whether the client's library has timed out when a write has waited so long, and has kept the connection.
+    func hasGivenUp(afterMilliseconds waited: Int) -> Bool
     /// The link has waited too long for the client to read.
     func linkGaveUpWaiting(_ link: SharedLink)
 }
@@ -39,6 +41,7 @@ extension SharedLinkUser {
     public func socketForSplicing(from link: SharedLink) -> StreamSocket? { nil }
     public func noteSpliced(_ count: Int) {}
     public func writeWasDropped() {}
+    public func hasGivenUp(afterMilliseconds waited: Int) -> Bool { false }
     public func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {}
     public func receivedPush(_ message: Span<UInt8>, from link: SharedLink) {}
 }

@@ -80,6 +80,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     let startedAt: Int
     /// The master's ``ServerCensus/knownOffset`` at that time.
     let knownOffset: UInt64
+    private var settledAt: Int = .max
     /// When its handshake, or its preparation for the next owner, began.
     private(set) var askedAt = 0
     /// When the link was last used. Set by the pool.
@@ -282,7 +283,7 @@ public final class UpstreamLink: StreamSocketDelegate {
 
     public var trace: ServerTrace {
         ServerTrace(
-            address: "\(address)", process: pool.context.processes[address], linkID: serverID,
+            address: "\(address)", process: pool.context.processes.process(at: address, since: settledAt), linkID: serverID,
             lifetime: startedAt...max(startedAt, pool.loop.nowMilliseconds))
     }
 
@@ -626,6 +627,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         case .ready:
             phase = .ready
             idleSince = pool.loop.nowMilliseconds
+            settledAt = idleSince
             // What a former master says of itself must not be taken for the next one's.
             guard !isUnblocking else {
                 pool.links.settled(self)

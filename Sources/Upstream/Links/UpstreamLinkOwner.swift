@@ -32,6 +32,8 @@ public protocol UpstreamLinkOwner: AnyObject {
     var awaitedReplyCount: Int? { get }
     /// Drops the write that begins `byteCount` bytes before the end of what the link was given, if its client has left. Returns whether it has.
     func dropsWrite(ofLast byteCount: Int) -> Bool
+    /// Returns whether the caller of that write has timed out, while the link has waited for replicas since that time; see ``CallerPatience``.
+    func hasGivenUp(onLast byteCount: Int, blockedSince: Int) -> Bool
     /// Whether the link can log in again after a change of the password.
     var loginChance: LoginChance { get }
     /// Goes on with another link, after `LoginChance.onNewLink`.
@@ -52,6 +54,7 @@ extension UpstreamLinkOwner {
     public func owedReplyCount(on link: UpstreamLink) -> Int { 0 }
     public var awaitedReplyCount: Int? { nil }
     public func dropsWrite(ofLast byteCount: Int) -> Bool { false }
+    public func hasGivenUp(onLast byteCount: Int, blockedSince: Int) -> Bool { false }
     public var loginChance: LoginChance { .notNow }
     public func linkTakesRequestsAgain() {}
     public func replace(_ link: UpstreamLink) {}

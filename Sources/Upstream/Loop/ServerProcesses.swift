@@ -1,27 +1,40 @@
 import EventLoop
 import Forwarding
 
-/// The processes that the watch has last found at each address. It reaches a loop by messages, so a loop learns of the end of its links to a
-/// process before it learns of the next process.
+/// The processes that the watch has last found at each address. It reaches a loop by messages.
 public struct ServerProcesses: Sendable {
     /// More than the largest cluster has nodes. Addresses come and go with pods, and the oldest entry then makes room.
     private static let countMax: Int = 4096
 
-    private var entries: [SocketAddress: (mark: ScanCursor.Mark, number: Int)] = [:]
+    private struct Entry {
+        let mark: ScanCursor.Mark
+        let number: Int
+        /// The process before it, and when that one still ran, in monotonic milliseconds.
+        let former: (mark: ScanCursor.Mark, aliveAt: Int)?
+    }
+
+    private var entries: [SocketAddress: Entry] = [:]
     private var lastNumber: Int = 0
 
     public init() {}
 
-    subscript(address: SocketAddress) -> ScanCursor.Mark? { entries[address]?.mark }
+    /// Returns the process behind a link that was ready at `time`. In a partition, such a link can seem to outlive its process.
+    func process(at address: SocketAddress, since time: Int) -> ScanCursor.Mark? {
+        guard let former = entries[address]?.former, time < former.aliveAt else { return entries[address]?.mark }
+        return former.mark
+    }
 
     /// Returns whether that is news.
     ///
-    /// - Parameter runID: nil if the server does not tell.
-    public mutating func found(_ runID: String?, at address: SocketAddress) -> Bool {
+    /// - Parameters:
+    ///   - runID: nil if the server does not tell.
+    ///   - formerAskedAt: when the last question began that the former process has answered there.
+    public mutating func found(_ runID: String?, at address: SocketAddress, formerAskedAt: Int) -> Bool {
         let mark: ScanCursor.Mark? = runID.map { ScanCursor.mark(of: $0.utf8) }
-        guard mark != self[address] else { return false }
+        guard mark != entries[address]?.mark else { return false }
         lastNumber += 1
-        entries[address] = mark.map { ($0, lastNumber) }
+        let former: (ScanCursor.Mark, Int)? = entries[address].map { ($0.mark, formerAskedAt) }
+        entries[address] = mark.map { Entry(mark: $0, number: lastNumber, former: former) }
         if entries.count > Self.countMax, let oldest = entries.min(by: { $0.value.number < $1.value.number }) {
             entries[oldest.key] = nil
         }

@@ -184,7 +184,7 @@ public final class PoolLinks {
         }
         term.linkSettled(pool.census) { hasLink(from: $0, besides: link) }
         pool.outage.masterAnswered(now: pool.loop.nowMilliseconds)
-        pool.census.linkSettled(now: pool.loop.nowMilliseconds)
+        pool.census.linkWasAnswered(now: pool.loop.nowMilliseconds)
         pool.scripts.load()
         pool.renewal.linkSettled(link)
         (settlingCount, settledCount) = (settlingCount - 1, settledCount + 1)

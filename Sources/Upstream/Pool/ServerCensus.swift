@@ -9,7 +9,7 @@ public final class ServerCensus: Sendable {
     private let spreadGroups = Atomic<Int>(0)
     private let fullAt = Atomic<Int>(.min)
     private let monitors = Atomic<Int>(0)
-    private let settledAt = Atomic<Int>(.min)
+    private let answeredAt = Atomic<Int>(.min)
     private let restartCount = Atomic<UInt32>(0)
     private let offset = Atomic<UInt64>(0)
     private let restoringLoops = Atomic<Int>(0)
@@ -38,9 +38,9 @@ public final class ServerCensus: Sendable {
     func wasFull(since time: Int) -> Bool { fullAt.load(ordering: .relaxed) >= time }
     func serverWasFull(now: Int) { fullAt.store(now, ordering: .relaxed) }
 
-    /// When a link of any loop has last settled there, in monotonic milliseconds.
-    var lastSettledAt: Int { settledAt.load(ordering: .acquiring) }
-    func linkSettled(now: Int) { settledAt.max(now, ordering: .releasing) }
+    /// When a link of any loop has last settled there, or has got replies after a silence, in monotonic milliseconds.
+    var lastAnsweredAt: Int { answeredAt.load(ordering: .acquiring) }
+    func linkWasAnswered(now: Int) { answeredAt.max(now, ordering: .releasing) }
 
     /// How often the server seems to have started again.
     var restarts: UInt32 { restartCount.load(ordering: .relaxed) }

@@ -12,8 +12,30 @@ enum TransactionTrial {
             pool.transactions.transactionRan(as: state.identity)
             pool.idle.takeBack(link)
         }
-        if let link = pool.links.link(carrying: state, mayCallScripts: false, for: question), link.isReady {
-            question.linkBecameReady(link)
+        ask(question, as: state, at: pool)
+    }
+
+    /// Finds out whether the user may put a job back where `pop` takes it. The push is only queued, in a transaction that never runs.
+    static func tryPush(_ right: TransactionTrust.PushRight, undoing pop: [UInt8], as state: SessionState, at pool: UpstreamPool) {
+        guard pool.links.allowOptionalLink(as: state.identity), let key = RequestArguments.all(of: pop.span).dropFirst().first else { return }
+        pool.transactions.pushRights[right] = false
+        let push = ServerQuestion(OwnCommand.encode(right.end.push, [key, []])) { answered in
+            answered?.link.releaseAnswered()
+            pool.transactions.pushRights[right] = answered.map { $0.answer.text == "QUEUED" }
         }
+        let opening = ServerQuestion(OwnCommand.encode("MULTI")) { answered in
+            guard let (link, answer) = answered else {
+                pool.transactions.pushRights[right] = nil
+                return
+            }
+            if answer.text == "OK" { push.ask(on: link) } else { link.discard() }
+        }
+        if !ask(opening, as: state, at: pool) { pool.transactions.pushRights[right] = nil }
+    }
+
+    @discardableResult private static func ask(_ question: ServerQuestion, as state: SessionState, at pool: UpstreamPool) -> Bool {
+        guard let link = pool.links.link(carrying: state, mayCallScripts: false, for: question) else { return false }
+        if link.isReady { question.linkBecameReady(link) }
+        return true
     }
 }

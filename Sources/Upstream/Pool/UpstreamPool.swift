@@ -196,7 +196,7 @@ public final class UpstreamPool {
         let whole = clusterPool ?? self
         let (hold, now) = (whole.clusterHoldMilliseconds ?? whole.holdMilliseconds, loop.nowMilliseconds)
         // Each loop finds the master on its own. None refuses a client after another has served one.
-        return !whole.topology.isPaused && outage.hasLasted(hold, now: now) && census.lastSettledAt <= now - hold
+        return !whole.topology.isPaused && outage.hasLasted(hold, now: now) && census.lastAnsweredAt <= now - hold
     }
 
     /// Returns whether a request that has waited since `time`, in monotonic milliseconds, is refused.

@@ -32,6 +32,8 @@ public final class MasterQuestion {
     private var answer: ReplyValue?
     /// When each server was asked, by its pool's index, in monotonic milliseconds. A server whose link was lost is not listed.
     private var askedAt: [Int: Int] = [:]
+    /// The links that were not ready when they were taken.
+    private var awaitedLinks: [Int: (link: UpstreamLink, question: ServerQuestion)] = [:]
 
     /// - Parameter answered: is called when ``poll()`` has more to tell.
     public init(_ arguments: [[UInt8]], to group: ServerGroup, as state: SessionState?, answered: @escaping () -> Void) {
@@ -87,7 +89,12 @@ public final class MasterQuestion {
         reused?.lend(to: question)
         guard let link = reused ?? server.links.link(carrying: there, mayCallScripts: false, for: question) else { return group.follow(server) }
         askedAt[server.index] = server.loop.nowMilliseconds
-        if link.isReady { question.linkBecameReady(link) }
+        if link.isReady { question.linkBecameReady(link) } else { awaitedLinks[server.index] = (link, question) }
+    }
+
+    /// Closes the links that are still being opened for it. At a frozen master, each refused client would leave one behind.
+    public func abandon() {
+        for (link, question) in exchange(&awaitedLinks, with: [:]).values where link.owner === question && !link.isReady { link.discard() }
     }
 
     private func received(_ reply: ReplyValue?, from server: UpstreamPool, mayRefuse: Bool) {

@@ -376,8 +376,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func recovery(ofPool pool: Int?) -> RecoveryPolicy { router.group.recovery(ofPool: pool) }
 
     func isAbandoned(_ request: [UInt8], afterMilliseconds waited: Int) -> Bool {
-        guard let patience = router.receiver?.patienceMilliseconds else { return false }
-        return waited >= patience && context.kinds.isPromptWrite(request.span)
+        hasGivenUp(afterMilliseconds: waited) && context.kinds.isPromptWrite(request.span)
     }
 
     func requestsInFlight(at node: ClusterMap.Node) -> [UInt8] { index(of: node).map { entries[$0].link.session.ledger.requests(of: owner) } ?? [] }
@@ -512,6 +511,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func receivesLargeReply(from link: SharedLink) { router.receiver?.receivesLargeReply() }
     func linkGaveUpWaiting(_ link: SharedLink) { router.client.flatMap { context.clients[$0] }?.linkGaveUpWaiting(link) }
     func writeWasDropped() { router.client.flatMap { context.clients[$0] }?.writeWasDropped() }
+    func hasGivenUp(afterMilliseconds waited: Int) -> Bool { router.receiver?.patienceMilliseconds.map { waited >= $0 } ?? false }
     func receivedPush(_ message: Span<UInt8>, from link: SharedLink) { received(push: message, from: link.pool.index) }
 
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {

@@ -84,6 +84,8 @@ package final class TrafficMeter: ReplyObserver {
     package func repliesWereLate(
         _ milliseconds: Int, at pool: UpstreamPool, _ forEach: ((RequestLedger.Owner, Span<UInt8>, RequestFrame) -> Void) -> Void
     ) {
+        // After a partition, a loop without links to the master must not refuse clients while another serves them.
+        if pool.hasRoute { pool.census.linkWasAnswered(now: pool.loop.nowMilliseconds) }
         guard latePace.takes(milliseconds) else { return }
         var suspects: [(owner: RequestLedger.Owner, command: ShownCommand)] = []
         // By cost. Naming a command takes ten times as long as finding that.

@@ -108,7 +108,7 @@ final class ConfirmedLink: TurnEndWorker {
         conditions.lacksReplicasSince = pool.writesHeldSince
         conditions.marker = { [self] in nextMarker(database: $0) }
         conditions.markerTag = confirmation.protection.markerTag ?? ""
-        if isLongAgo(blockedSince) { conditions.dropsWrite = { [self] in dropsWrite(ofLast: $0) } }
+        if isLongAgo(blockedSince) { conditions.dropsWrite = { [self] in dropsWrite(ofLast: $0, mayBlock: $1) } }
         journal.send(to: &output, conditions)
         pool.counters.refusedNoMaster += exchange(&journal.cutOffCount, with: 0)
         blockedSince = journal.isBlocked ? blockedSince ?? now : nil
@@ -120,8 +120,10 @@ final class ConfirmedLink: TurnEndWorker {
         if socket.unsentBytes > 0 { socket.reportWhenSent() } else { link.streamDrained(socket) }
     }
 
-    private func dropsWrite(ofLast byteCount: Int) -> Bool {
-        guard link?.owner?.dropsWrite(ofLast: byteCount) ?? false else { return false }
+    private func dropsWrite(ofLast byteCount: Int, mayBlock: Bool) -> Bool {
+        guard let owner = link?.owner, let blockedSince else { return false }
+        // Libraries wait longer for a blocking command.
+        guard owner.dropsWrite(ofLast: byteCount) else { return !mayBlock && owner.hasGivenUp(onLast: byteCount, blockedSince: blockedSince) }
         pool.context.noteDropped(1, .leftInHold)
         return true
     }

@@ -17,7 +17,7 @@ package protocol ContactEvents: AnyObject {
     /// Called when the watch's connection to this server has timed out, and a new one is answered. A firewall may have forgotten all older ones.
     func connectionFellSilent(to server: SocketAddress)
     /// Called when a new connection of the watch is answered, with the run id if the server tells it.
-    func processWasFound(_ runID: String?, at address: SocketAddress)
+    func processWasFound(_ runID: String?, at address: SocketAddress, formerAskedAt: Int)
 }
 
 /// What it takes to ask the servers and sentinels of one pool: the control loop, the log, the settings and the logins. It has no way to the clients.

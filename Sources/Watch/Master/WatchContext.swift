@@ -26,6 +26,8 @@ package protocol WatchEvents: ContactEvents {
     func tell(loop: Int?, _ answer: ConfirmationAnswer, ofPool pool: Int)
     /// Passes the sum of all loops' counters for a pool to `done`, on the control loop.
     func collectCounters(ofPool pool: Int, _ done: @escaping (PoolCounters) -> Void)
+    /// Passes to `done` how many commands are in flight while nothing more is sent to the master. Blocking commands are left out.
+    func countInFlight(atHeldPool pool: Int, _ done: @escaping (Int) -> Void)
 }
 
 /// What the watch of one pool needs beyond its servers: the route to the worker loops, and what is known of the master's data.

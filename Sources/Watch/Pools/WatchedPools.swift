@@ -15,6 +15,8 @@ package final class WatchedPool {
     package fileprivate(set) var watch: any PoolWatch
     /// The pool that this is a node of.
     private unowned let parent: WatchedPool?
+    /// The nodes that it has or has had.
+    package fileprivate(set) var nodes: [WatchedPool] = []
     package private(set) lazy var survey = NodeSurvey(context)
     /// Nil if only the master answers reads.
     fileprivate var replicas: ReplicaWatch?
@@ -75,8 +77,10 @@ package final class WatchedPool {
 
     package var failoversUnderWay: Int { finder?.recorder?.underWayCount ?? 0 }
 
-    /// Whether the master refuses the password of the clients' links.
-    fileprivate var areLinksRefused: Bool { linkRefusals.isRefused(now: context.loop.nowMilliseconds) }
+    /// Whether its master, or a node of its cluster, refuses the password of the clients' links.
+    package var areLinksRefused: Bool {
+        role != .standby && linkRefusals.isRefused(now: context.loop.nowMilliseconds) || nodes.contains(where: \.areLinksRefused)
+    }
 
     /// Records the master's refusal of a client's link; nil once it accepts the password again.
     package func linksRefused(_ words: String?) {
@@ -122,6 +126,7 @@ package final class WatchedPools {
     }
 
     package private(set) var all: [WatchedPool] = []
+    package private(set) var uses: PoolUses = PoolUses()
     /// The index of each pool of the current configuration, by name.
     private var indices: [String: Int] = [:]
     /// The index of each pool that has ever been configured. One that returns gets it again, so that reloads don't make the tables grow.
@@ -138,13 +143,9 @@ package final class WatchedPools {
     /// The pools in the current configuration.
     package var current: [WatchedPool] { all.filter { !$0.isGone && $0.cluster == nil } }
 
-    /// Returns the indices of the pools that count failures on behalf of `pool`, because their routes lead there. A cluster counts its own.
-    package func leading(to pool: Int) -> [Int] {
-        guard all.indices.contains(pool), !all[pool].settings.source.isCombined else { return [] }
-        return current.compactMap { other in
-            guard case .routes(let routes, _) = other.settings.source, routes.contains(where: { $0.pool == all[pool].name }) else { return nil }
-            return other.context.pool
-        }
+    /// Returns the pools that count failures on behalf of `pool`, because their routes lead there. A cluster counts its own.
+    package func leading(to pool: WatchedPool) -> [WatchedPool] {
+        pool.settings.source.isCombined ? [] : uses.routers(to: pool.name).compactMap { indices[$0] }.map { all[$0] }
     }
 
     /// Returns the pools whose links ``apply(_:_:announce:)`` would cut.
@@ -202,8 +203,15 @@ package final class WatchedPools {
         let readElsewhere = current.filter {
             undisturbed.contains($0.name) && wanted[Identity($0.settings)]?.redis.reading != $0.settings.redis.reading
         }
+        uses = PoolUses(settings)
         indices = [:]
-        for pool in settings.pools { indices[pool.name] = place(of: pool) }
+        var unusedIndex: Int = all.count
+        for pool in settings.pools {
+            let index: Int = places[Identity(pool)] ?? unusedIndex
+            if index == unusedIndex { unusedIndex += 1 }
+            places[Identity(pool)] = index
+            indices[pool.name] = index
+        }
         var sentinels: [SentinelWatcher] = []
         let configured = settings.pools.map {
             configure($0, settings.scoped(to: $0), tls[pool: $0.name], keepsWatch: undisturbed.contains($0.name), &sentinels)
@@ -236,7 +244,7 @@ package final class WatchedPools {
             end(pool)
             pool.isGone = next == nil
             guard next?.keepsRoute(of: pool.settings) != true else { continue }
-            let nodes = all.filter { $0.cluster == pool.context.pool }
+            let nodes = pool.nodes
             if next?.hasServers(of: pool.settings) == true {
                 for part in [pool] + nodes { part.context.routes.close() }
             } else {
@@ -249,20 +257,13 @@ package final class WatchedPools {
         return undisturbed
     }
 
-    /// Returns the index of `pool`. A new pool gets the next one.
-    private func place(of pool: Settings.Pool) -> Int {
-        let index = places[Identity(pool)] ?? all.count + places.values.count { $0 >= all.count }
-        places[Identity(pool)] = index
-        return index
-    }
-
     /// Gives `pool` its settings, and a new watch unless it keeps its present one. Nothing is started.
     ///
     /// - Parameter watchers: gets the watcher of the pool's sentinels, if that is a new one.
     private func configure(
         _ pool: Settings.Pool, _ scoped: Settings, _ tls: UpstreamTLSContexts, keepsWatch: Bool, _ watchers: inout [SentinelWatcher]
     ) -> WatchedPool {
-        let index = place(of: pool)
+        let index: Int = indices[pool.name] ?? all.count
         if index == all.count {
             let context = makeContext(index, pool, scoped, tls)
             context.configure(pool, scoped, tls)
@@ -271,7 +272,7 @@ package final class WatchedPools {
             all[index].configure(pool, scoped, tls)
             guard !keepsWatch else { return all[index] }
             let watch = makeWatch(for: pool, all[index].context, &watchers)
-            for part in all where part === all[index] || part.cluster == index { part.watch = watch }
+            for part in [all[index]] + all[index].nodes { part.watch = watch }
         }
         all[index].sentinels = watchers.first { $0.masters.contains { $0 === all[index].watch } }
         return all[index]
@@ -337,22 +338,18 @@ package final class WatchedPools {
         return shards.compactMap { all[$0].context.replication.facts }
     }
 
-    /// Whether the master of `pool`, or a node of its cluster, refuses the password of the clients' links.
-    package func areLinksRefused(of pool: WatchedPool) -> Bool {
-        all.contains { ($0 === pool || $0.cluster == pool.context.pool) && $0.role != .standby && $0.areLinksRefused }
-    }
-
     /// Adds a node of the cluster `pool`, or a replica that answers its reads, and returns its context.
     package func addNode(of pool: Int, named name: String, as role: NodeRole) -> WatchContext {
         let cluster = all[pool]
         var settings = cluster.settings
         settings.name = "\(cluster.name)/\(name)\(role == .master ? "" : " (\(role))")"
         // A node that comes back keeps its index, and a new one takes that of a former one, so that the tables do not grow.
-        let index = all.firstIndex { $0.name == settings.name && $0.cluster == pool } ?? vacate(in: cluster, role: role) ?? all.count
+        let index = cluster.nodes.first { $0.name == settings.name }?.context.pool ?? vacate(in: cluster, role: role) ?? all.count
         if index == all.count {
             let context = makeContext(index, cluster.settings, cluster.context.settings, cluster.context.tls)
             context.observers = cluster.context.observers
             all.append(WatchedPool(settings, context, cluster.watch, nodeOf: cluster, role: role))
+            cluster.nodes.append(all[index])
         }
         let node = all[index]
         node.name = settings.name
@@ -371,9 +368,7 @@ package final class WatchedPools {
     private func vacate(in cluster: WatchedPool, role: NodeRole) -> Int? {
         let hold = cluster.finder?.holdMilliseconds ?? cluster.context.settings.failover.holdMilliseconds
         let limit = cluster.context.loop.nowMilliseconds - hold
-        guard let node = all.first(where: { $0.cluster == cluster.context.pool && $0.role == role && $0.droppedAt ?? .max < limit }) else {
-            return nil
-        }
+        guard let node = cluster.nodes.first(where: { $0.role == role && $0.droppedAt ?? .max < limit }) else { return nil }
         node.leaveServers()
         return node.context.pool
     }

@@ -29,6 +29,8 @@ package final class ServerObserver {
     private var pausedUntil = 0
     private var interruptedAt = 0
     private var connectionNumber = 0
+    /// When the last round began that was answered.
+    private var lastAskedAt: Int = .min
     /// Drawn anew for each round, and the same for all interests, so that those with one interval share their rounds.
     private(set) var jitter: UInt64 = 0
     /// When the server last answered, in monotonic milliseconds.
@@ -176,8 +178,10 @@ package final class ServerObserver {
         let isConnectionNew = exchange(&connectionNumber, with: report.connectionNumber) != report.connectionNumber
         let id = report.identity?.processID ?? report.cluster?.myself?.id ?? (isConnectionNew ? nil : record.id)
         if isConnectionNew || id != record.id {
-            context.process.processWasFound(report.identity?.processID, at: address)
+            let formerAskedAt: Int = self.address == address ? lastAskedAt : .min
+            context.process.processWasFound(report.identity?.processID, at: address, formerAskedAt: formerAskedAt)
         }
+        lastAskedAt = report.askedAt
         if id != record.id { record = context.observers.record(of: id) }
         record.note(report, from: address)
         self.address = address

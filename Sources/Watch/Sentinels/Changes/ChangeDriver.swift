@@ -131,8 +131,8 @@ final class ChangeDriver {
         case .resumeLead(let offset): leader?.writesStopped(at: offset)
         case .cancelLead: leader?.cancel()
         case .countInFlight:
-            context.events.collectCounters(ofPool: context.pool) { [weak watch] counters in
-                watch?.changes.advance { $0.inFlightCounted(counters.inFlightWhileHeld, in: $1) }
+            context.events.countInFlight(atHeldPool: context.pool) { [weak watch] count in
+                watch?.changes.advance { $0.inFlightCounted(count, in: $1) }
             }
         case .cutLinks: context.routes.reopen()
         case .pauseWrites(let milliseconds):
