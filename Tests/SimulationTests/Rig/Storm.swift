@@ -36,7 +36,7 @@ final class Storm {
     /// The longest poll of a client, and the check that a held one is still there.
     private static let catchingUpMilliseconds = 2500
     /// A busy client fills this within a few commands.
-    private static let clientMemoryBytes = 64 << 10
+    static let clientMemoryBytes = 64 << 10
 
     private(set) var faults: [Fault] = []
     let seeding: Seeding
@@ -78,7 +78,7 @@ final class Storm {
             world.flags["failover-empty-master"] = "replace"
         }
         seeding = Seeding.allCases[world.timeline.random.number(0...Seeding.allCases.count - 1)]
-        world.timeline.note("seeds: \(seeding)")
+        world.timeline.note("seeds: \(seeding), flags: \(world.flags.sorted(by: <).map { "\($0)=\($1)" })")
         seeding.apply(to: world)
         let proxy = try world.startProxy()
         self.proxy = proxy
@@ -128,7 +128,11 @@ final class Storm {
         let client = world.clients[command.clientNumber]
         // A WebSocket reads on after its close frame, and so sees the refusal by which its waiting write is dropped.
         guard client.isOpen || reply.errorCode != "NOREPLICAS" else { return }
-        guard !patienceJudge.isEarlyRefusal(reply.errorText, of: client, after: command.answeredAt - command.sentAt) else { return }
+        if patienceJudge.isEarlyRefusal(reply.errorText, of: client, after: command.answeredAt - command.sentAt) {
+            // That client's hold is over, so a read in front of the refused write gets no second try.
+            world.judge.timesAfterHold.insert(command.answeredAt)
+            return
+        }
         let isDropped: Bool = command.isAnsweredAfterLeaving && reply.errorText?.contains("so it was dropped") ?? false
         guard !world.judge.exceptions.grant(.errorAfterLeaving, if: isDropped) else { return }
         holdJudge.replyArrived(reply, to: command, isBeyondClientMemory: Self.isBeyondClientMemory(reply, to: command, of: client))

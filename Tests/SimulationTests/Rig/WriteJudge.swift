@@ -218,8 +218,12 @@ final class WriteJudge {
                 if exceptions.grant(.readBeforeWrite, if: mayBeOutdated && reply.errorCode == "UNKNOWN") {
                     continue
                 }
+                let isUnknownRead = command.kind == .read && reply.errorCode == "UNKNOWN"
+                if exceptions.grant(.beyondClientMemory, if: isUnknownRead && client.bytesInFlight(with: command) > Storm.clientMemoryBytes) {
+                    continue
+                }
                 if let fault = fault(of: reply, to: command) {
-                    violations.append("\(command.kind) \(command.values) was answered \(reply), \(fault)")
+                    violations.append("at \(command.answeredAt) \(command.words.map { $0.prefix(20) }) was answered \(reply), \(fault)")
                 }
             }
             // A write with an unknown outcome may run at any later time on a server that the proxy has left.
