@@ -25,10 +25,12 @@ struct ImpatientCaller {
         state.heldWrites.returned(requests, sentAt: now - client.silentMilliseconds, client.context.kinds)
     }
 
-    /// Returns how many bytes of the input must be refused now, behind all returned requests; nil if nothing must, or can be.
+    /// Input is held too if it waits for replies that cannot come while there is no master.
+    func sweep() { if client.pool.awaited.lacksMaster { state.heldWrites.lackedMaster() } }
+
+    /// Returns how many bytes of the input must be refused, behind all returned requests; nil if nothing must.
     func abandonedBytes() -> Int? {
-        let isNextToAnswer: Bool = client.refusal == nil && client.session.awaitedCount == 0 && client.session.isAtRequest
-        guard isNextToAnswer, !client.usesOwnLink, client.hasPendingRequests else { return nil }
+        guard client.refusal == nil, client.session.isAtRequest, client.hasPendingRequests else { return nil }
         let hasReturned: Bool = client.hasReturnedRequests
         return state.input.withSpan {
             state.heldWrites.abandonedBytes(of: $0, hasReturned: hasReturned, now: now, patience: patience, client.context.kinds)

@@ -300,6 +300,8 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         if session.needsRestoration || slowPath?.subscriberTicket != nil { StateRestorer(client: self).holdBackPublishers() }
         if mayHaveLeftUnseen() { return }
         if let byteCount = ImpatientCaller(self)?.abandonedBytes() {
+            // The errors must follow the replies that are awaited.
+            guard session.awaitedCount == 0 else { return }
             refuseAbandoned(byteCount)
             if flags[.isDueAgain] { return }
         }
@@ -726,6 +728,7 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         }
         if dispatcher.departure.isChecked, !waiting.wait.lacksMaster { proceed() }
         guard let slowPath else { return }
+        ImpatientCaller(self)?.sweep()
         slowPath.own?.sweep(now: now)
         if session.isAuthenticated {
             slowPath.loggedOutAt = nil

@@ -26,9 +26,8 @@ import Testing
     ]
 
     @Test("it stays only if something shows another process", arguments: rows) func process(row: Row) {
-        let former = ServerTrace(address: "a:1", process: ScanCursor.mark(of: "old".utf8), linkID: 7, lifetime: 60...100)
-        let mark = row.watched.map { ScanCursor.mark(of: $0.utf8) }
-        let present = ServerTrace(address: row.address, process: mark, linkID: row.linkID, lifetime: row.openedAt...300)
+        let former = ServerTrace(address: "a:1", process: "old", linkID: 7, lifetime: 60...100)
+        let present = ServerTrace(address: row.address, process: row.watched, linkID: row.linkID, lifetime: row.openedAt...300)
         let check = GapCheck([], from: former, to: present)
         let reply = Array((row.told.map { "$12\r\nrun_id:\($0)\r\n\r\n" } ?? "-NOPERM no\r\n").utf8)
         let ends = reply.map { byte in

@@ -62,7 +62,7 @@ public final class GapCheck {
         switch question {
         case .process:
             // The watch may not have noticed a restart yet.
-            present.process = ScanCursor.mark(inInformation: String(decoding: reply, as: UTF8.self)) ?? present.process
+            present.process = ServerTrace.runID(inInformation: String(decoding: reply, as: UTF8.self)) ?? present.process
             hasGap = former.map { !present.isOtherProcess(than: $0) } ?? false
         case .keyEvents:
             // If the server does not tell, the program could not have switched them on.

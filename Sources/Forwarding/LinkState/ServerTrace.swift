@@ -1,18 +1,23 @@
 /// What is known of the process behind a link.
 public struct ServerTrace: Sendable {
     let address: String
-    /// The mark of its run id; nil if it has told none.
-    var process: ScanCursor.Mark?
+    /// Its run id; nil if it has told none.
+    var process: String?
     /// The link's id there; nil if it has told none.
     let linkID: Int?
     /// From the opening of the link until now, in monotonic milliseconds.
     let lifetime: ClosedRange<Int>
 
-    public init(address: String, process: ScanCursor.Mark?, linkID: Int?, lifetime: ClosedRange<Int>) {
+    public init(address: String, process: String?, linkID: Int?, lifetime: ClosedRange<Int>) {
         self.address = address
         self.process = process
         self.linkID = linkID
         self.lifetime = lifetime
+    }
+
+    /// Returns the run id in a reply to `INFO server`.
+    static func runID(inInformation text: String) -> String? {
+        text.split(whereSeparator: \.isNewline).first { $0.hasPrefix("run_id:") && $0.utf8.count > 7 }.map { String($0.dropFirst(7)) }
     }
 
     /// Returns whether something shows that the lost link of `former` has led to another process.

@@ -34,12 +34,7 @@ public enum ScanCursor {
     }
 
     /// Returns the mark of the server that sent this reply to `INFO server`; nil if it contains no run id.
-    public static func mark(inInformation text: String) -> Mark? {
-        for line in text.split(whereSeparator: \.isNewline) where line.hasPrefix("run_id:") && line.utf8.count > 7 {
-            return mark(of: line.utf8.dropFirst(7))
-        }
-        return nil
-    }
+    public static func mark(inInformation text: String) -> Mark? { ServerTrace.runID(inInformation: text).map { mark(of: $0.utf8) } }
 
     /// How to send a scan to the server with a mark.
     public enum Verdict: Equatable {

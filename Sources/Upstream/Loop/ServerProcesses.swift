@@ -1,5 +1,4 @@
 import EventLoop
-import Forwarding
 
 /// The processes that the watch has last found at each address. It reaches a loop by messages.
 public struct ServerProcesses: Sendable {
@@ -7,10 +6,10 @@ public struct ServerProcesses: Sendable {
     private static let countMax: Int = 4096
 
     private struct Entry {
-        let mark: ScanCursor.Mark
+        let runID: String
         let number: Int
         /// The process before it, and when that one still ran, in monotonic milliseconds.
-        let former: (mark: ScanCursor.Mark, aliveAt: Int)?
+        let former: (runID: String, aliveAt: Int)?
     }
 
     private var entries: [SocketAddress: Entry] = [:]
@@ -19,9 +18,9 @@ public struct ServerProcesses: Sendable {
     public init() {}
 
     /// Returns the process behind a link that was ready at `time`. In a partition, such a link can seem to outlive its process.
-    func process(at address: SocketAddress, since time: Int) -> ScanCursor.Mark? {
-        guard let former = entries[address]?.former, time < former.aliveAt else { return entries[address]?.mark }
-        return former.mark
+    func process(at address: SocketAddress, since time: Int) -> String? {
+        guard let former = entries[address]?.former, time < former.aliveAt else { return entries[address]?.runID }
+        return former.runID
     }
 
     /// Returns whether that is news.
@@ -30,11 +29,10 @@ public struct ServerProcesses: Sendable {
     ///   - runID: nil if the server does not tell.
     ///   - formerAskedAt: when the last question began that the former process has answered there.
     public mutating func found(_ runID: String?, at address: SocketAddress, formerAskedAt: Int) -> Bool {
-        let mark: ScanCursor.Mark? = runID.map { ScanCursor.mark(of: $0.utf8) }
-        guard mark != entries[address]?.mark else { return false }
+        guard runID != entries[address]?.runID else { return false }
         lastNumber += 1
-        let former: (ScanCursor.Mark, Int)? = entries[address].map { ($0.mark, formerAskedAt) }
-        entries[address] = mark.map { Entry(mark: $0, number: lastNumber, former: former) }
+        let former: (String, Int)? = entries[address].map { ($0.runID, formerAskedAt) }
+        entries[address] = runID.map { Entry(runID: $0, number: lastNumber, former: former) }
         if entries.count > Self.countMax, let oldest = entries.min(by: { $0.value.number < $1.value.number }) {
             entries[oldest.key] = nil
         }

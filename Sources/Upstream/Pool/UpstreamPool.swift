@@ -387,7 +387,7 @@ public final class UpstreamPool {
     }
 
     /// Whether a client without a link waits for a master, and not just for a connection.
-    var lacksMaster: Bool { !hasRoute || outage.isReportedGone }
+    public var lacksMaster: Bool { !hasRoute || outage.isReportedGone }
 
     /// Counts a client that begins to wait, if it waits for a master. After the hold it is refused, and does not wait.
     func countAsHeld(_ client: RequestLedger.Owner?) {
