@@ -1,5 +1,3 @@
-import Bytes
-
 /// The glob patterns of KEYS and PSUBSCRIBE: `?`, `*`, `[a-z]`, `[^a]`, and `\` to escape a character.
 /// Source: https://redis.io/docs/latest/commands/keys/
 public enum GlobPattern {

@@ -1,5 +1,4 @@
 import Access
-import Gateway
 import Settings
 
 /// Finds the rules of `http.acl` that read like a limit and are none.

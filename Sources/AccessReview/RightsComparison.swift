@@ -1,4 +1,3 @@
-import Access
 import Gateway
 import Settings
 

@@ -1,8 +1,6 @@
 import Access
 import Bytes
 import Diagnosis
-import EventLoop
-import Forwarding
 import RESP
 import Servers
 import Watch

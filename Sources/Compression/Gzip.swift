@@ -1,4 +1,3 @@
-import Bytes
 import CLibdeflate
 import CZlib
 

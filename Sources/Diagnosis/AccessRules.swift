@@ -1,5 +1,4 @@
 import Observability
-import Sentinel
 import Settings
 
 /// Finds what a server would refuse the sentinels, the replicas or the applications in and after a failover.

@@ -1,4 +1,3 @@
-import Observability
 import Settings
 
 /// A setting that is off by default, and that most users want to know of. `doctor` and the sample files print the same lines.

@@ -1,4 +1,3 @@
-import Bytes
 import RESP
 
 /// How to set up a link to a Redis server before its first command.

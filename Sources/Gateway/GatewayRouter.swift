@@ -1,7 +1,5 @@
-import Access
 import Bytes
 import HTTP1
-import RESP
 import Rendering
 
 /// What to do with a request.

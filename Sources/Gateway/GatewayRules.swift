@@ -1,7 +1,6 @@
 import Access
 import Bytes
 import HTTP1
-import Rendering
 import Synchronization
 
 /// The settings for all requests of the gateway. Immutable, and shared by all connections of all loops.

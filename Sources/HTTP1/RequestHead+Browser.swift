@@ -1,5 +1,3 @@
-import Bytes
-
 extension RequestHead {
     /// Whether a proxy has passed the request on, and names its client in any of the usual fields.
     public var isForwarded: Bool { signs.contains(.forwarded) }

@@ -1,5 +1,3 @@
-import Bytes
-
 /// Reads the responses of an HTTP/1.1 server, one after another, however their bytes are split.
 ///
 /// Source: RFC 9112, sections 4 and 6.

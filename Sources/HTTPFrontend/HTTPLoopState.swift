@@ -1,10 +1,8 @@
-import Access
 import Bytes
 import EventLoop
 import Forwarding
 import Gateway
 import HTTP1
-import Observability
 import Settings
 import Upstream
 

@@ -1,6 +1,4 @@
-import Access
 import Gateway
-import Upstream
 import WebSocket
 
 /// Applies changed rules to what an HTTP client has begun and may last long: a WebSocket, a stream of events, a command that blocks. Each new

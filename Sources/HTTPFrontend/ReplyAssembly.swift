@@ -1,6 +1,5 @@
 import Bytes
 import EventLoop
-import Forwarding
 import Gateway
 import Observability
 import RESP

@@ -3,7 +3,6 @@ import EventLoop
 import Forwarding
 import Gateway
 import Observability
-import RESP
 import Rendering
 import Upstream
 

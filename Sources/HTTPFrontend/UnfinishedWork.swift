@@ -1,5 +1,4 @@
 import Bytes
-import Forwarding
 import Gateway
 
 /// State of an HTTP client that lasts longer than one call: a partial request or reply, a continuing

@@ -1,5 +1,4 @@
 import Bytes
-import Sentinel
 import Servers
 
 /// Finishes a change of master that this instance has seen. It demotes only the master that was replaced, and moves only that master's replicas.

@@ -1,5 +1,4 @@
 import Bytes
-import Sentinel
 
 /// Who takes over from a master, and who follows. The choice is that of the sentinels, but by fresh offsets.
 package struct Succession: Sendable, Equatable {

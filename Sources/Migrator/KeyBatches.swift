@@ -1,5 +1,3 @@
-import Migration
-
 /// A key with the memory that it takes at its server.
 typealias SizedKey = (key: Key, bytes: Int)
 

@@ -1,4 +1,3 @@
-import Migration
 import Servers
 
 /// The source's streams. Their groups change without a report, so all are copied again whenever a command for groups has run.

@@ -1,7 +1,5 @@
 import Bytes
-import Migration
 import RESP
-import Settings
 
 /// The source's replicas. The fence does not reach them, so they go on answering reads with the old data.
 enum OldReplicas {

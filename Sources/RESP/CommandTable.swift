@@ -1,5 +1,3 @@
-import Bytes
-
 /// The commands of Redis and Valkey by name, with subcommands as `container|subcommand`. A lookup allocates nothing.
 ///
 /// Open addressing in one flat array. Names are compared in full, so an unknown name is never mistaken for a known one.

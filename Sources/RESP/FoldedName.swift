@@ -1,5 +1,3 @@
-import Bytes
-
 /// A command's name in lower case, packed into integers, so that comparing and hashing take only a few instructions.
 struct FoldedName: Equatable, Sendable {
     /// The longest Redis command is `cluster|count-failure-reports` with 29 bytes.

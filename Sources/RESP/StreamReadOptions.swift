@@ -1,5 +1,3 @@
-import Bytes
-
 /// The options of XREAD and XREADGROUP, which precede the keys. Source: https://redis.io/docs/latest/commands/xreadgroup/
 public enum StreamReadOptions {
     /// Returns how many values follow the option `word`; 0 for an unknown one. Nil for STREAMS, after which the keys follow.

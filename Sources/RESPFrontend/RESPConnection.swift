@@ -1,6 +1,5 @@
 import Bytes
 import EventLoop
-import Fanout
 import Forwarding
 import Observability
 import RESP

@@ -1,5 +1,3 @@
-import Bytes
-import Cache
 import EventLoop
 import Forwarding
 import RESP

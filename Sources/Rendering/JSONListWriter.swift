@@ -1,4 +1,3 @@
-import Bytes
 import RESP
 
 /// Writes one reply as JSON. The protocol provides the writing of lists.

@@ -1,6 +1,3 @@
-import Bytes
-import RESP
-
 /// Renders a reply in Webdis's JSON format: an object with one member, named after the command as typed.
 ///
 /// ```

@@ -1,5 +1,3 @@
-import Bytes
-
 /// Text as JSON strings, for uses other than rendering replies: logs and the admin port.
 public enum JSONString {
     /// Appends `bytes` quoted and escaped. Invalid UTF-8 is replaced.

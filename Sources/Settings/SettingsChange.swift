@@ -1,5 +1,3 @@
-import Access
-
 /// The difference between the active settings and newly loaded ones, and whether it can take effect without a restart.
 package struct SettingsChange: Sendable {
     /// The changed settings, in the order of ``SettingKey/all``.

@@ -1,5 +1,4 @@
 import ArgumentParser
-import EventLoop
 import Settings
 
 /// Flags for the configuration files.

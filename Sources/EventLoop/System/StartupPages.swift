@@ -1,4 +1,3 @@
-import Bytes
 import CLibevent
 import Glibc
 

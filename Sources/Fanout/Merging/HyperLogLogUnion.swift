@@ -1,4 +1,3 @@
-import Bytes
 import RESP
 
 /// PFCOUNT of several HyperLogLogs, from their values as Redis stores them.

@@ -1,5 +1,3 @@
-import RESP
-
 /// What is computed from the elements that several nodes have.
 public enum SetOperation: Sendable, Equatable {
     case union, intersection

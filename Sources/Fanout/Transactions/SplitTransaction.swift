@@ -1,4 +1,3 @@
-import Bytes
 import Forwarding
 import RESP
 import Routing
@@ -10,7 +9,6 @@ import Routing
 ///
 /// A connection can hold only one open transaction, and a node may have several parts. So they are queued twice.
 final class SplitTransaction {
-
     private struct Part {
         let slot: Int
         var commands: [[UInt8]] = []

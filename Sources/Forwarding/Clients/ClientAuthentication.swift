@@ -1,6 +1,5 @@
 import Access
 import Bytes
-import RESP
 
 /// Checks clients' AUTH and HELLO … AUTH against the proxy's own password, and answers in Redis's words.
 ///

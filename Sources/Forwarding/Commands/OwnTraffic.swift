@@ -1,5 +1,3 @@
-import Bytes
-
 /// The addresses from which the proxy sends its own commands, so that clients' MONITOR does not show them.
 public struct OwnTraffic: Sendable {
     /// What has been hidden from one monitor so far.

@@ -1,4 +1,3 @@
-import Bytes
 import RESP
 
 /// A whole request, an array of bulk strings, as it was read and looked up. Later stages use this, and do not read it again.

@@ -1,5 +1,4 @@
 import Bytes
-import RESP
 
 /// A client's REPLICAOF or SLAVEOF, which goes to the master like any command.
 public enum RoleChange {

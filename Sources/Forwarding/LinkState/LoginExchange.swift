@@ -1,4 +1,3 @@
-import Bytes
 import RESP
 
 /// One AUTH on a link that is in use. Its replies are taken out of what the link's user receives; messages between them pass.

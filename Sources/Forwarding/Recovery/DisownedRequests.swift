@@ -1,5 +1,4 @@
 import Bytes
-import RESP
 
 /// The requests on a link whose server denied being a usable master, each with a verdict once its reply has arrived.
 ///

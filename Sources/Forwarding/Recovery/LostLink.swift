@@ -1,5 +1,3 @@
-import RESP
-
 /// The loss of a client's own link: what is known of it, and what becomes of the requests in flight.
 public struct LostLink {
     /// How the client goes on.

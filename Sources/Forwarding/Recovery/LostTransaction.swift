@@ -1,5 +1,3 @@
-import Bytes
-
 /// A transaction or watched keys that were lost with their master. The proxy answers the rest of the transaction itself, so that
 /// none of it runs.
 ///

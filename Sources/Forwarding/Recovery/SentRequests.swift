@@ -1,5 +1,4 @@
 import Bytes
-import RESP
 
 /// The unanswered requests on a client's own link, kept to run again if the link is lost.
 ///

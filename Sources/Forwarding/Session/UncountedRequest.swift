@@ -1,4 +1,3 @@
-import Bytes
 import RESP
 
 /// A request after which a server may send no reply, or several. Before one master, the client's own link passes on whatever comes. A router

@@ -1,4 +1,3 @@
-import Bytes
 import RESP
 
 /// A transaction that can use a shared link: it is short, complete from MULTI to EXEC, and has only commands that could share a link anyway.

@@ -1,5 +1,3 @@
-import RESP
-
 /// All that a client has begun or turned on, besides its ``SessionState``. Most clients have nothing of it, and so have no record.
 ///
 /// The transaction and the standing state belong to the client, and outlive every link. Only ``link`` ends with a link, and ``linkEnded``

@@ -1,7 +1,6 @@
 import Access
 import Bytes
 import RESP
-import Rendering
 
 /// A command from an HTTP request, and how its reply is presented.
 public struct GatewayCommand: Equatable {

@@ -1,6 +1,4 @@
 import Access
-import Bytes
-import RESP
 
 /// What a client may do, found by showing the ``CommandGate`` samples of commands.
 public struct ClientRights: Hashable {

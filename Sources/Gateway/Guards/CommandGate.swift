@@ -1,7 +1,5 @@
 import Access
 import Bytes
-import HTTP1
-import RESP
 
 /// Decides what an HTTP client may do, from its real address and its login.
 ///

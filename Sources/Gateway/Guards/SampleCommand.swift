@@ -1,5 +1,4 @@
 import Access
-import Bytes
 import RESP
 
 /// A command by its name alone, to try the rules with.

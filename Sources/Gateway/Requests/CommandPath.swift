@@ -1,5 +1,4 @@
 import Bytes
-import HTTP1
 import Rendering
 
 /// Parses the part of a request that spells a command, in Webdis's grammar: `[/database]/COMMAND/arg0/…/argN[.ext]`.

@@ -1,5 +1,4 @@
 import Bytes
-import RESP
 
 /// The options of SET in a query, as in `PUT /SET/session?EX=100`. Unknown parameters are ignored, but a key that loses its expiry that way would
 /// stay for ever. So the options become a part of the command, or the command is refused.

@@ -1,5 +1,4 @@
 import Bytes
-import HTTP1
 
 /// The query parameters for the presentation of a reply: `type`, `sep`, `filename`, `encoding`, and `jsonp` or `callback`.
 ///

@@ -1,5 +1,4 @@
 import Bytes
-import HTTP1
 
 /// A parsed request target (RFC 9112, section 3.2): the path up to the first `?`, and the query after it.
 struct RequestTarget {

@@ -1,5 +1,3 @@
-import Bytes
-
 /// The name of a command as typed, kept until its reply arrives, when it becomes the key in the JSON object. Names of usual
 /// length are stored without allocating.
 public struct CommandLabel: Sendable, Equatable {

@@ -1,6 +1,5 @@
 import Bytes
 import HTTP1
-import RESP
 import Rendering
 
 /// Writes the HTTP response to a command once its reply has arrived.

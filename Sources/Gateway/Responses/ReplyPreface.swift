@@ -1,4 +1,3 @@
-import Bytes
 import RESP
 
 /// A query that runs before a command and whose result goes into the head of that command's response: the length of a value that

@@ -1,6 +1,3 @@
-import Bytes
-import Rendering
-
 /// How published messages are presented to a client.
 public enum MessageLook: Equatable {
     case stream(EventStream)

@@ -1,4 +1,3 @@
-import Access
 import Bytes
 import HTTP1
 import WebSocket

@@ -1,7 +1,4 @@
 import Bytes
-import HTTP1
-import RESP
-import Rendering
 
 /// Several commands of one request, and the response built from their replies. The commands are stored one after another in
 /// encoded form, and each is extracted when its turn comes, so a batch takes little more memory than its request.

@@ -1,8 +1,6 @@
-import Access
 import EventLoop
 import Forwarding
 import Gateway
-import RESP
 import Settings
 import Upstream
 

@@ -1,6 +1,4 @@
 import Access
-import EventLoop
-import Forwarding
 import Settings
 import Upstream
 

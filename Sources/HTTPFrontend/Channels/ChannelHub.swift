@@ -1,7 +1,6 @@
 import EventLoop
 import Forwarding
 import Gateway
-import RESP
 import Upstream
 
 /// A subscriber to channels of a ``ChannelHub``.

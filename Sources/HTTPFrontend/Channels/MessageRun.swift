@@ -1,5 +1,4 @@
 import Forwarding
-import RESP
 
 /// Messages that came one after another on the same topic. A client gets them in one piece, so that a busy channel with many
 /// clients costs little per message and client.

@@ -2,7 +2,6 @@ import Access
 import Bytes
 import EventLoop
 import Gateway
-import HTTP1
 import Logs
 import Observability
 import Sentinel

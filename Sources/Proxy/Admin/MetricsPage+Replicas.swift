@@ -1,5 +1,4 @@
 import Observability
-import Watch
 
 extension MetricsPage {
     /// Adds the metrics about replicas that answer reads.

@@ -1,7 +1,5 @@
-import Bytes
 import EventLoop
 import Logs
-import Sentinel
 import Settings
 
 /// The port for clients that know the protocol of Sentinel alone (`listen.sentinel`), on the control loop. It speaks TLS if Redis clients must.

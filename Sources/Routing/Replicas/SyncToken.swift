@@ -1,5 +1,3 @@
-import Bytes
-
 /// Tells when a client has last written, so that it finds its writes over another connection too.
 ///
 /// Upstash's SDKs pass the value of `Upstash-Sync-Token` from one response to the next request. Source: https://upstash.com/docs/redis/howto/readyourwrites

@@ -1,5 +1,4 @@
 import Access
-import Bytes
 
 /// Finds the guards that other settings undo.
 struct GuardValidation {

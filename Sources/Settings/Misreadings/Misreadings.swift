@@ -1,4 +1,3 @@
-import Access
 import Bytes
 
 /// Finds the valid values that are probably not read as their author meant them. The type of a setting decides which checks it gets.

@@ -1,5 +1,3 @@
-import Bytes
-
 /// Finds the free texts that were meant as something else than a text.
 enum TextDoubts {
     private static let streams: [String: String] = [

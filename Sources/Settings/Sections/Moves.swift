@@ -1,5 +1,3 @@
-import Bytes
-
 extension Settings {
     /// A pool's `moves_to`.
     package struct Move: Sendable, Equatable {

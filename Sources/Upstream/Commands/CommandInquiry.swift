@@ -1,5 +1,4 @@
 import Forwarding
-import Observability
 import RESP
 
 /// Asks the master of one pool about commands by `COMMAND INFO`, over the shared link. One question is under way at a time, for all names

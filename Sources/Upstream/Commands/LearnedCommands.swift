@@ -1,4 +1,3 @@
-import Forwarding
 import RESP
 import Routing
 

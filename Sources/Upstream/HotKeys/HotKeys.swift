@@ -1,4 +1,3 @@
-import Bytes
 import Cache
 import EventLoop
 import Forwarding

@@ -1,7 +1,6 @@
 import Bytes
 import Cache
 import Forwarding
-import Observability
 import RESP
 
 /// Reads keys for all clients that wait for them, over the link that clients of the same kind share. After each read, it asks how long the

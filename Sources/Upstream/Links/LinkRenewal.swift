@@ -1,6 +1,5 @@
 import Access
 import Forwarding
-import RESP
 
 /// Shows a new password on one link, as soon as the link's owner is between two commands.
 final class LinkRenewal {

@@ -1,4 +1,3 @@
-import Bytes
 import RESP
 
 /// The names of the last commands on a link: what led to the state that `redis.check_links` has found.

@@ -1,9 +1,7 @@
-import Bytes
 import Cache
 import EventLoop
 import Forwarding
 import Observability
-import RESP
 import Routing
 
 /// A link that carries whole requests of many clients, one after another, and gives each client its replies

@@ -1,4 +1,3 @@
-import Fanout
 import Forwarding
 import Observability
 

@@ -1,4 +1,3 @@
-import Access
 import Cache
 import Durability
 import EventLoop

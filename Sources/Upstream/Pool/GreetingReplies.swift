@@ -1,5 +1,4 @@
 import Forwarding
-import RESP
 
 /// What a pool's master says to each ``LibraryGreeting``. It is asked once for all clients: no other client could use the link afterwards.
 public final class GreetingReplies {

@@ -1,7 +1,6 @@
 import EventLoop
 import Forwarding
 import RESP
-import Servers
 
 /// The scripts of a pool's master: those to load into the next one, and whether short ones may share its links.
 public final class MasterScripts {

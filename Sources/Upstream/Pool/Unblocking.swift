@@ -1,5 +1,4 @@
 import EventLoop
-import Forwarding
 import RESP
 
 /// Ends clients' blocking commands, such as BLPOP, at a server that is no longer the master, or on links that a reload replaces.

@@ -1,11 +1,8 @@
 import Access
-import Bytes
 import Cache
 import EventLoop
 import Forwarding
-import Logging
 import Observability
-import RESP
 import Routing
 import Sentinel
 

@@ -1,5 +1,4 @@
 import Access
-import Forwarding
 import Routing
 import Settings
 

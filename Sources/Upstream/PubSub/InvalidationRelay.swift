@@ -1,6 +1,5 @@
 import EventLoop
 import Forwarding
-import RESP
 import Routing
 
 /// CLIENT TRACKING … REDIRECT: the masters send what has changed to links of the proxy, which passes it on to the client that it

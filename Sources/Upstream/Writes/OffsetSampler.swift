@@ -1,7 +1,6 @@
 import Bytes
 import Durability
 import Forwarding
-import RESP
 
 /// Asks the master for its replication offset right behind the writes on a shared link, in the same system call. The watch's own questions
 /// would miss the last writes before a crash, which are the likeliest to be lost.

@@ -1,6 +1,5 @@
 import Durability
 import EventLoop
-import Forwarding
 
 /// What the links of one pool on one loop need from the master's watch: whether writes may be sent, rounds of confirmation, and the fate of
 /// lost links.

@@ -1,4 +1,3 @@
-import Bytes
 import Leadership
 
 /// Keeps a ``ShardLeader`` for each master of a Redis Cluster that has slots, while `failover.leader` is `mastergate`.

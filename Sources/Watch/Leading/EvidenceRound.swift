@@ -1,7 +1,6 @@
 import Bytes
 import EventLoop
 import Leadership
-import Sentinel
 
 /// Asks the master, its replicas and the deciders at once, and waits until the ``FailoverEvidence`` can be judged.
 final class EvidenceRound {

@@ -1,5 +1,4 @@
 import Access
-import Bytes
 import EventLoop
 import RESP
 import Sentinel

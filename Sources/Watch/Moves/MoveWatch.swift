@@ -3,8 +3,6 @@ import EventLoop
 import Forwarding
 import Logging
 import Migration
-import RESP
-import Sentinel
 import Settings
 
 /// Looks out for the cutover of one `moves_to`: for the fence at the source, and for the record at the target.

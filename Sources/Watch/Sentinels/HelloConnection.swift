@@ -1,7 +1,6 @@
 import Access
 import Bytes
 import EventLoop
-import RESP
 import Sentinel
 import Servers
 

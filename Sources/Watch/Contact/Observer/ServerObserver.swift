@@ -2,7 +2,6 @@ import Access
 import Bytes
 import EventLoop
 import Logs
-import RESP
 import Servers
 
 /// Asks the server behind one address or name, on one connection, what all parts of the watch want to know. The answers go into that server's

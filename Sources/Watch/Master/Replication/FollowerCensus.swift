@@ -1,7 +1,6 @@
 import Bytes
 import EventLoop
 import Observability
-import RESP
 import Servers
 
 /// Finds out which of a master's followers could take over. The others neither confirm nor delay writes.

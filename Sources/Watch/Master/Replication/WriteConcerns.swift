@@ -1,4 +1,3 @@
-import Bytes
 import Diagnosis
 import Observability
 import RESP

@@ -1,5 +1,4 @@
 import Bytes
-import Durability
 import EventLoop
 import Observability
 import Servers
