@@ -11,9 +11,6 @@ struct FileOptions: ParsableArguments {
 
 /// The options of a command that takes one flag per setting, and the configuration files.
 ///
-/// ArgumentParser needs a stored property per flag. Its name, help text and value name still come from ``SettingKey``, and a test
-/// checks that no flag is missing.
-///
 /// Each command lists the groups itself. In a debug build, a group around them would make ArgumentParser validate every flag four times as
 /// often, which takes seconds.
 protocol SettingsOptions {
@@ -29,12 +26,7 @@ extension SettingsOptions {
     static var helpNote: String { "Takes --config and the flags of all settings, which `mastergate run --help` lists." }
 
     /// The given flags, without their dashes, with their values.
-    var given: [(flag: String, value: String)] {
-        let options = ([upstream, front, gateway, process] as [Any]).flatMap { Mirror(reflecting: $0).children.map(\.value) }
-        return options.flatMap { option in
-            (option as? Option<[GivenFlag]>)?.wrappedValue ?? (option as? Option<GivenFlag?>)?.wrappedValue.map { [$0] } ?? []
-        }.map { ($0.flag, $0.value) }
-    }
+    var given: [(flag: String, value: String)] { (upstream.given + front.given + gateway.given + process.given).map { ($0.flag, $0.value) } }
 
     /// Where these options say that the settings are.
     var source: SettingsSource { SettingsSource(config: files.config, webdisConfig: files.webdisConfig, given: given) }

@@ -76,5 +76,5 @@ extension SettingKey {
         "cache.strict", .boolean, default: "false", isReloadable: true,
         "Whether a write drops the cached replies of its keys when it is sent, and not only when it is answered")
 
-    static let cacheKeyList: [SettingKey] = [cacheKeys, cacheCommands, cacheMemory, cacheValueMax, cacheAgeMax, cacheStrict]
+    package static let cacheKeyList: [SettingKey] = [cacheKeys, cacheCommands, cacheMemory, cacheValueMax, cacheAgeMax, cacheStrict]
 }

@@ -45,7 +45,7 @@ extension SettingKey {
         "listen.sentinel_max_clients", .integer(1...SettingBounds.countMax), default: "4096", isReloadable: true,
         "Maximum number of clients of the Sentinel port at a time")
 
-    static let listenKeys: [SettingKey] =
+    package static let listenKeys: [SettingKey] =
         [
             listenAddress, listenUnixMode, listenAllow, listenMaxClients, listenIdleTimeout, listenMaxBulk, listenMaxArguments, listenMaxInline,
             listenMaxRequestBeforeAuth, listenMaxNesting, listenMaxPipeline, listenProxyProtocol, listenProxyProtocolFrom, listenPresents,

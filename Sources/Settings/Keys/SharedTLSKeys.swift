@@ -10,7 +10,7 @@ extension SettingKey {
     package static let tlsServerName: SettingKey = upstreamTLSServerName("tls_server_name", "Redis's and the sentinels'")
     package static let tlsVerify: SettingKey = upstreamTLSVerify("tls_verify", "Redis's and the sentinels'")
 
-    static let sharedTLSKeys: [SettingKey] = [tls, tlsCA, tlsCert, tlsKey, tlsServerName, tlsVerify]
+    package static let sharedTLSKeys: [SettingKey] = [tls, tlsCA, tlsCert, tlsKey, tlsServerName, tlsVerify]
 
     /// The settings that take the value of shared ones unless they are given. Those of one group are taken together or not at all, so that a
     /// certificate is never combined with another's key.

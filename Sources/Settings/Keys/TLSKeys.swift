@@ -18,7 +18,7 @@ extension SettingKey {
     package static let redisTLSServerName = upstreamTLSServerName("redis.tls_server_name", "Redis's")
     package static let redisTLSVerify = upstreamTLSVerify("redis.tls_verify", "Redis's")
 
-    static let redisTLSKeys: [SettingKey] = [
+    package static let redisTLSKeys: [SettingKey] = [
         redisTLS, redisTLSCA, redisTLSCert, redisTLSKey, redisTLSServerName, redisTLSVerify,
         redisTLSMinVersion, redisTLSCiphers, redisTLSCiphersuites,
     ]
@@ -44,7 +44,7 @@ extension SettingKey {
     package static let httpTLSClientCA = frontTLSClientCA("http.tls_client_ca", "HTTPS clients")
     package static let httpTLSClientAuth = frontTLSClientAuth("http.tls_client_auth")
 
-    static let httpTLSKeys: [SettingKey] = [
+    package static let httpTLSKeys: [SettingKey] = [
         httpTLSAddress, httpTLSCert, httpTLSKey, httpTLSClientCA, httpTLSClientAuth,
         httpTLSMinVersion, httpTLSCiphers, httpTLSCiphersuites,
     ]

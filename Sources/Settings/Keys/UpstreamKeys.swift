@@ -14,7 +14,7 @@ extension SettingKey {
         "cluster", .endpoints(defaultPort: 6379), default: "", isReloadable: true,
         "Nodes of a Redis Cluster, host:port,..., which clients then use like a single server; they name the others")
 
-    static let upstreamKeys: [SettingKey] = [upstream, cluster, rules, resolve]
+    package static let upstreamKeys: [SettingKey] = [upstream, cluster, rules, resolve]
 
     package static let sentinelAddresses = SettingKey(
         "sentinel.addresses", flag: "sentinel", .endpoints(defaultPort: 26379), default: "", isReloadable: true,
@@ -60,7 +60,7 @@ extension SettingKey {
         "How long looking up the host name of a sentinel or server may take"
     )
 
-    static let sentinelKeys: [SettingKey] =
+    package static let sentinelKeys: [SettingKey] =
         [
             sentinelAddresses, sentinelMasterNames, sentinelUser, sentinelPassword, sentinelRedisUser, sentinelRedisPassword, sentinelOnQuorumLoss,
             sentinelLease,

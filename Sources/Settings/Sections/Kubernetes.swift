@@ -54,5 +54,5 @@ extension SettingKey {
         "kubernetes.namespaces", .texts(.name), default: "", isReloadable: false,
         "The namespaces whose documents are followed; empty for the one in kubernetes.dir")
 
-    static let kubernetesKeys = [kubernetes, kubernetesAPI, kubernetesFolder, kubernetesNamespaces]
+    package static let kubernetesKeys = [kubernetes, kubernetesAPI, kubernetesFolder, kubernetesNamespaces]
 }

@@ -72,5 +72,5 @@ extension SettingKey {
         "redis.read_zone", .text(.zone), default: "", isReloadable: true,
         "Prefer servers of this zone (Valkey's availability_zone) or in this address range, such as 10.1.0.0/16; empty for none")
 
-    static let redisReadKeys = [redisReadPolicy, redisReadOwnWrites, redisScriptsDeclareKeys, redisReadMaxLag, redisReadZone]
+    package static let redisReadKeys = [redisReadPolicy, redisReadOwnWrites, redisScriptsDeclareKeys, redisReadMaxLag, redisReadZone]
 }
