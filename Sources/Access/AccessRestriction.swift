@@ -11,8 +11,6 @@ public struct AccessRestriction: Sendable, Equatable {
     /// Whether the database is only selected, as by a URL. Then only commands that name another one are refused, and no others that could reach one.
     public internal(set) var onlySelectsDatabase = false
 
-    public init() {}
-
     /// Whether there is no restriction.
     public var isNone: Bool { keyPatterns == nil && databases == nil && channelPatterns == nil }
     /// Whether the client must be kept to its keys or databases.

@@ -82,13 +82,7 @@ public struct CIDRRange: Hashable, Sendable, CustomStringConvertible {
 
     /// Parses one to three digits without a sign.
     private static func prefix(_ text: Substring) -> Int? {
-        guard (1...3).contains(text.utf8.count) else { return nil }
-        var value = 0
-        for byte in text.utf8 {
-            guard ASCII.isDigit(byte) else { return nil }
-            value = value * 10 + Int(byte - ASCII.zero)
-        }
-        return value
+        (1...3).contains(text.utf8.count) && text.utf8.allSatisfy(ASCII.isDigit) ? Int(text) : nil
     }
 }
 

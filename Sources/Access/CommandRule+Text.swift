@@ -79,11 +79,7 @@ extension CommandRule {
         return (Array(pair[..<colon]), Array(pair[(colon + 1)...]))
     }
 
-    private static func decoded(_ text: String) -> [UInt8] {
-        var result: [UInt8] = []
-        PercentDecoding.append(Array(text.utf8).span, plusIsSpace: false, to: &result)
-        return result
-    }
+    private static func decoded(_ text: String) -> [UInt8] { PercentDecoding.bytes(of: Array(text.utf8).span) }
 
     private static func encoded(_ bytes: [UInt8]) -> String {
         var text = ""

@@ -15,8 +15,6 @@ struct GatewayAudience {
         let secret: [UInt8]
         /// Its place in the file of tokens.
         var tokenIndex: Int?
-
-        var isToken: Bool { AccessToken.isToken(secret) }
     }
 
     /// Where a client really is.

@@ -5,9 +5,7 @@ import Settings
 
 /// Finds the words of rules that name no command of Redis. Such a denial denies nothing.
 struct UnknownRuleCommands {
-    private let loaded: LoadedSettings
-
-    init(_ loaded: LoadedSettings) { self.loaded = loaded }
+    let loaded: LoadedSettings
 
     var remarks: [SettingsError] {
         let gateway: Settings.Gateway = loaded.settings.http.gateway

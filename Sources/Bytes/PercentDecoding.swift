@@ -11,6 +11,12 @@ public enum PercentDecoding {
         }
     }
 
+    public static func bytes(of text: Span<UInt8>, plusIsSpace: Bool = false) -> [UInt8] {
+        var output: [UInt8] = []
+        append(text, plusIsSpace: plusIsSpace, to: &output)
+        return output
+    }
+
     /// Returns the decoded byte at `index` and the number of bytes that encode it.
     static func byte(at index: Int, in text: Span<UInt8>, plusIsSpace: Bool) -> (byte: UInt8, width: Int) {
         if let byte = escape(at: index, in: text) { return (byte, 3) }

@@ -86,10 +86,7 @@ package struct TLSContexts: Sendable {
 
     /// The context for clients of `front`; nil without a certificate.
     package subscript(front: Front) -> TLSServerContext? {
-        switch front {
-        case .resp: listen
-        case .http: http
-        }
+        front == .resp ? listen : http
     }
 
     /// Returns whether any pool requires TLS but has no context for it.
@@ -109,11 +106,9 @@ package struct TLSContexts: Sendable {
             return []
         }
         var problems: [String?] = []
-        let former = pools
-        pools = [:]
+        let former = exchange(&pools, with: [:])
         for leg in legs {
-            var contexts = UpstreamTLSContexts()
-            if let name = leg.pools.first, let known = former[name] { contexts = known }
+            var contexts = leg.pools.first.flatMap { former[$0] } ?? UpstreamTLSContexts()
             if leg.redis == nil { contexts.redis = nil }
             if leg.sentinel == nil { contexts.sentinel = nil }
             if leg.redis != nil {

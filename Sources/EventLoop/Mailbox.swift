@@ -59,9 +59,7 @@ public final class Mailbox<Resident: AnyObject>: @unchecked Sendable {
         _ = read(wakeFD, &count, 8)
         pthread_mutex_lock(mutex)
         defer { pthread_mutex_unlock(mutex) }
-        let taken = messages
-        messages = []
-        return taken
+        return exchange(&messages, with: [])
     }
 }
 

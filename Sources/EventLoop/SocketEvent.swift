@@ -117,13 +117,11 @@ public final class LoopTimer {
     private let storage: UnsafeMutablePointer<event>
     private let action: () -> Void
     private unowned let loop: EventLoop
-    private let isRepeating: Bool
 
     /// - Parameter milliseconds: delay of the first call, and interval between calls if `repeating`.
     public init(_ loop: EventLoop, milliseconds: Int, repeating: Bool = false, _ action: @escaping () -> Void) {
         self.loop = loop
         self.action = action
-        isRepeating = repeating
         storage = .allocate(capacity: 1)
         event_assign(
             storage, loop.base, -1, repeating ? Int16(truncatingIfNeeded: EV_PERSIST) : 0,

@@ -24,9 +24,7 @@ public struct PresentedCluster {
     /// Returns the reply to CLUSTER, READONLY, READWRITE or ASKING.
     public func reply(to arguments: [[UInt8]], protocolVersion: Int) -> [UInt8] {
         let words = arguments.map { String(decoding: $0, as: UTF8.self).uppercased() }
-        var output: [UInt8] = []
-        ReplyWriter.append(words.first == "CLUSTER" ? answer(words, arguments) : .simpleString("OK"), protocolVersion: protocolVersion, to: &output)
-        return output
+        return ReplyWriter.bytes(of: words.first == "CLUSTER" ? answer(words, arguments) : .simpleString("OK"), protocolVersion: protocolVersion)
     }
 
     private func answer(_ words: [String], _ arguments: [[UInt8]]) -> ReplyValue {

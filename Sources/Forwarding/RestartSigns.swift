@@ -7,11 +7,6 @@ package struct RestartSigns {
     package struct Stream: Sendable, Equatable {
         package let offset: UInt64
         package let hasReplica: Bool
-
-        package init(offset: UInt64, hasReplica: Bool) {
-            self.offset = offset
-            self.hasReplica = hasReplica
-        }
     }
 
     /// When the first link was lost since one has settled, in monotonic milliseconds.

@@ -7,15 +7,7 @@ public struct HTTPProblem: Error, Equatable, Sendable, CustomStringConvertible {
     /// The problem, as a sentence for the client's developer. Never contains bytes of the request.
     public let message: StaticString
 
-    public init(status: Int, message: StaticString) {
-        self.status = status
-        self.message = message
-    }
-
-    /// The reason phrase of the status.
-    public var reason: StaticString { HTTPStatus.reason(status) }
-
-    public var description: String { "\(status) \(reason): \(message)" }
+    public var description: String { "\(status) \(HTTPStatus.reason(status)): \(message)" }
 
     public static func == (left: HTTPProblem, right: HTTPProblem) -> Bool {
         left.status == right.status && left.message.description == right.message.description

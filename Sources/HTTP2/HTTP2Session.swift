@@ -188,8 +188,5 @@ public final class HTTP2Session {
     public func waitingBytes(on stream: Int32) -> Int { state.pointee.streams[stream]?.output.count ?? 0 }
 
     /// Returns whether a request was received or response bytes were sent since the last call.
-    public func takeProgress() -> Bool {
-        defer { state.pointee.hasProgress = false }
-        return state.pointee.hasProgress
-    }
+    public func takeProgress() -> Bool { exchange(&state.pointee.hasProgress, with: false) }
 }

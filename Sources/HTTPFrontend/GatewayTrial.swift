@@ -46,8 +46,7 @@ package final class GatewayTrial: StreamCarrier {
 
     private func end() {
         (socket, deadline) = (nil, nil)
-        guard let done else { return }
-        self.done = nil
+        guard let done = done.take() else { return }
         done(response)
     }
 }

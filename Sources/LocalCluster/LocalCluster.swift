@@ -32,11 +32,6 @@ package final class LocalCluster {
         /// A certificate for 127.0.0.1, for use as server and as client.
         package var identity: TLSIdentity
 
-        package init(authority: String, identity: TLSIdentity) {
-            self.authority = authority
-            self.identity = identity
-        }
-
         func lines(port: UInt16) -> [String] {
             [
                 "port 0", "tls-port \(port)", "tls-replication yes", "tls-auth-clients yes", "tls-ca-cert-file \(authority)",
@@ -53,11 +48,14 @@ package final class LocalCluster {
         private let arguments: [String]
         package private(set) var process: ChildProcess?
 
-        init(name: String, host: String = "127.0.0.1", port: UInt16, arguments: [String]) {
+        /// Writes the configuration file into `folder`.
+        init(name: String, host: String = "127.0.0.1", port: UInt16, configuration: [String], flags: [String] = [], in folder: TemporaryFolder) throws
+        {
             self.name = name
             self.host = host
             self.port = port
-            self.arguments = arguments
+            let file = try folder.write(configuration.joined(separator: "\n") + "\n", to: "\(name).conf")
+            arguments = [try RedisProgram.path(in: folder), file] + flags
         }
 
         /// Starts the process, or another one after it has ended. Its log goes to `folder`.
@@ -88,20 +86,19 @@ package final class LocalCluster {
 
     deinit { stop() }
 
+    static func serverLines(_ name: String, in folder: TemporaryFolder) throws -> [String] {
+        ["bind 127.0.0.1", "dir \(try folder.makeFolder(name))", "save \"\"", "appendonly no", "repl-diskless-sync-delay 0", "maxclients 4000"]
+    }
+
     private func addServer(_ index: Int) throws {
-        let name = index == 0 ? "redis-1" : "redis-\(index + 1)"
+        let name = "redis-\(index + 1)"
         let port = try FreePort.next()
-        let directory = try folder.makeFolder(name)
-        var lines = [
-            "bind 127.0.0.1", "dir \(directory)", "save \"\"", "appendonly no", "repl-diskless-sync-delay 0",
-            "maxclients 4000",
-        ]
+        var lines = try Self.serverLines(name, in: folder)
         if options.allowsDebugCommand { lines.append("enable-debug-command local") }
         lines += options.tls?.lines(port: port) ?? ["port \(port)"]
         if !options.password.isEmpty { lines += ["requirepass \(options.password)", "masterauth \(options.password)"] }
         if index > 0 { lines.append("replicaof 127.0.0.1 \(servers[0].port)") }
-        let file = try folder.write(lines.joined(separator: "\n") + "\n", to: "\(name).conf")
-        servers.append(Node(name: name, port: port, arguments: [try RedisProgram.path(in: folder), file]))
+        servers.append(try Node(name: name, port: port, configuration: lines, in: folder))
     }
 
     private func addSentinel(_ index: Int) throws {
@@ -120,8 +117,7 @@ package final class LocalCluster {
         lines += options.tls?.lines(port: port) ?? ["port \(port)"]
         if !options.password.isEmpty { lines.append("sentinel auth-pass \(master) \(options.password)") }
         if !options.sentinelPassword.isEmpty { lines.append("requirepass \(options.sentinelPassword)") }
-        let file = try folder.write(lines.joined(separator: "\n") + "\n", to: "\(name).conf")
-        sentinels.append(Node(name: name, host: host, port: port, arguments: [try RedisProgram.path(in: folder), file, "--sentinel"]))
+        sentinels.append(try Node(name: name, host: host, port: port, configuration: lines, flags: ["--sentinel"], in: folder))
     }
 
     /// Starts the servers and waits until all replicas are synchronised.
@@ -135,9 +131,9 @@ package final class LocalCluster {
 
     /// Waits until the master lists every replica as online.
     package func awaitReplicas() throws {
-        try waitUntil("the replicas to be online") {
+        try Patience.wait("the replicas to be online") {
             let text = try self.client(self.servers[0]).command("INFO", "replication").text ?? ""
-            return text.components(of: "state=online").count - 1 == self.options.replicaCount
+            return text.ranges(of: "state=online").count == self.options.replicaCount
         }
     }
 
@@ -192,17 +188,10 @@ package final class LocalCluster {
 
     /// Waits for a condition of `node`. If the node ends meanwhile, throws an error with the last line of its log.
     private func waitUntil(_ what: String, of node: Node, _ condition: () throws -> Bool) throws {
-        try waitUntil(what) { try node.process?.isRunning == false || condition() }
+        try Patience.wait(what) { try node.process?.isRunning == false || condition() }
         guard node.process?.isRunning == false else { return }
         let log = (try? folder.read("\(node.name).log")) ?? ""
         throw IOError(node.name, detail: "ended at once: \(log.split(separator: "\n").last ?? "without a word")")
-    }
-
-    /// Retries `condition` until it is true, for at most `seconds`. An error counts as false.
-    ///
-    /// - Throws: ``IOError`` that names `what` was awaited.
-    package func waitUntil(_ what: String, seconds: Int = 30, _ condition: () throws -> Bool) throws {
-        try Patience.wait(what, seconds: seconds, condition)
     }
 }
 
@@ -218,18 +207,5 @@ package enum Patience {
             usleep(10_000)
         }
         throw IOError("wait for \(what)", detail: "not within \(seconds) s")
-    }
-}
-
-extension String {
-    /// Returns the parts between the occurrences of `separator`.
-    func components(of separator: String) -> [Substring] {
-        var parts: [Substring] = []
-        var rest = self[...]
-        while let range = rest.firstRange(of: separator) {
-            parts.append(rest[..<range.lowerBound])
-            rest = rest[range.upperBound...]
-        }
-        return parts + [rest]
     }
 }

@@ -46,16 +46,15 @@ package final class LocalShards {
 
     private func addNode(_ name: String, with more: [String]) throws {
         let (port, busPort) = (try FreePort.next(), try FreePort.next())
-        var lines = [
-            "bind 127.0.0.1", "dir \(try folder.makeFolder(name))", "save \"\"", "appendonly no", "repl-diskless-sync-delay 0", "maxclients 4000",
-            "cluster-enabled yes", "cluster-port \(busPort)", "cluster-node-timeout \(options.nodeTimeoutMilliseconds)",
-            "cluster-require-full-coverage \(options.requiresFullCoverage ? "yes" : "no")",
-        ]
+        var lines =
+            try LocalCluster.serverLines(name, in: folder) + [
+                "cluster-enabled yes", "cluster-port \(busPort)", "cluster-node-timeout \(options.nodeTimeoutMilliseconds)",
+                "cluster-require-full-coverage \(options.requiresFullCoverage ? "yes" : "no")",
+            ]
         lines += more
         if let tls = options.tls { lines += tls.lines(port: port) + ["tls-cluster yes"] } else { lines.append("port \(port)") }
         if !options.password.isEmpty { lines += ["requirepass \(options.password)", "masterauth \(options.password)"] }
-        let file = try folder.write(lines.joined(separator: "\n") + "\n", to: "\(name).conf")
-        nodes.append(LocalCluster.Node(name: name, port: port, arguments: [try RedisProgram.path(in: folder), file]))
+        nodes.append(try LocalCluster.Node(name: name, port: port, configuration: lines, in: folder))
         busPorts.append(busPort)
     }
 
@@ -83,7 +82,7 @@ package final class LocalShards {
             let client = try client(node)
             try Patience.wait("\(node.name) to serve") {
                 try information(client, "cluster_state") == "ok"
-                    && client.command("CLUSTER", "NODES").text?.components(of: "slave ").count == nodes.count - Self.masterCount + 1
+                    && client.command("CLUSTER", "NODES").text?.ranges(of: "slave ").count == nodes.count - Self.masterCount
             }
         }
         for node in nodes.dropFirst(Self.masterCount) {

@@ -33,22 +33,13 @@ package final class RESPClient {
     /// Sends a command without waiting for the reply.
     package func send(_ arguments: String...) throws { try send(arguments.map { Array($0.utf8) }) }
 
-    package func send(_ arguments: [[UInt8]]) throws {
-        var bytes: [UInt8] = []
-        CommandWriter.append(arguments, to: &bytes)
-        try stream.write(bytes)
-    }
+    package func send(_ arguments: [[UInt8]]) throws { try stream.write(CommandWriter.encode(arguments)) }
 
     /// Returns the next reply.
     ///
     /// - Throws: ``IOError`` if the connection ends or times out, and ``ReplyError`` if the reply is not RESP.
     package func reply() throws -> ReplyValue {
-        while true {
-            if let value = try replies.next() { return value }
-            let bytes = try stream.read()
-            if bytes.isEmpty { throw IOError("read", detail: "the connection was closed") }
-            bytes.withUnsafeBytes { replies.append($0) }
-        }
+        while true { if let value = try replyIfReadable() { return value } }
     }
 
     /// Reads once, and returns the next reply if it is complete then.

@@ -34,7 +34,6 @@ package struct LinePace {
     /// Returns the number of suppressed lines once the period is over, and resets it; nil if there are none to report.
     package mutating func suppressedToTell(now: Int) -> Int? {
         guard suppressed > 0, now - startedAt >= milliseconds else { return nil }
-        defer { suppressed = 0 }
-        return suppressed
+        return exchange(&suppressed, with: 0)
     }
 }

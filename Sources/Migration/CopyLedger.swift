@@ -45,9 +45,7 @@ package struct CopyLedger {
 
         private static func digestInAnyOrder(_ bytes: ArraySlice<UInt8>) -> UInt64 {
             let weights = byteWeights
-            var sum: UInt64 = 0
-            for byte in bytes { sum &+= weights[Int(byte)] }
-            return sum
+            return bytes.reduce(0) { $0 &+ weights[Int($1)] }
         }
 
         private static func shortened(_ digest: UInt64) -> UInt16 { max(1, UInt16(truncatingIfNeeded: Digest.mixed(digest))) }

@@ -20,12 +20,6 @@ package struct MoveRecord: Equatable, Sendable {
         package let state: State
         /// Nil in the records of 0.4.0.
         package let stamp: SourceStamp?
-
-        package init(_ record: MoveRecord, _ state: State, _ stamp: SourceStamp?) {
-            self.record = record
-            self.state = state
-            self.stamp = stamp
-        }
     }
 
     package static let libraryPrefix = "mastergate_move_"
@@ -73,7 +67,7 @@ package struct MoveRecord: Equatable, Sendable {
         guard let record = MoveRecord(library: library["library_name"].text ?? ""), let function = library["functions"].items.first,
             let state = State.allCases.first(where: { record.function(for: $0) == function["name"].text })
         else { return nil }
-        return Entry(record, state, SourceStamp(text: function["description"].text ?? ""))
+        return Entry(record: record, state: state, stamp: SourceStamp(text: function["description"].text ?? ""))
     }
 
     private func function(for state: State) -> String { "\(library)_\(state)" }

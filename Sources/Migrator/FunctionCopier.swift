@@ -3,16 +3,10 @@ import RESP
 
 /// Keeps the source's function libraries loaded at every master of the target.
 struct FunctionCopier {
-    private let source: Source
-    private let target: Target
-    private let records: RunRecords
-    private var copied: [String: [UInt8]] = [:]
-
-    init(from source: Source, to target: Target, _ records: RunRecords) {
-        self.source = source
-        self.target = target
-        self.records = records
-    }
+    let source: Source
+    let target: Target
+    let records: RunRecords
+    private(set) var copied: [String: [UInt8]] = [:]
 
     func requireNoNamesakes() throws {
         guard let (master, name) = try namesakes().first else { return }

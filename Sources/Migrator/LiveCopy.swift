@@ -32,7 +32,7 @@ final class LiveCopy {
         let fields = try source.link.information("commandstats")
         swaps = fields.statistics(of: ["swapdb"])
         keys = KeyCopier(from: source, to: target, records, budget, KnownStreams(fields))
-        functions = FunctionCopier(from: source, to: target, records)
+        functions = FunctionCopier(source: source, target: target, records: records)
     }
 
     func copyAll() throws {
@@ -80,7 +80,7 @@ final class LiveCopy {
     }
 
     private func visitAll(_ verb: String, _ visit: ([Key], Int) throws -> Void) throws {
-        var progress = Progress(verb, total: try survey().keyCounts.values.reduce(0, +))
+        var progress = Progress(verb: verb, total: try survey().keyCounts.values.reduce(0, +))
         for database in databases.sorted() {
             try source.link.scan(database: database) { page in
                 try visit(page, database)

@@ -69,7 +69,7 @@ final class MigrationSteps {
         if options.needsLastingFence { try preflight.requireConfigurationFile() }
         try former.get().discardCopy()
         try preflight.requireEmptyTarget()
-        try FunctionCopier(from: source, to: target, records).requireNoNamesakes()
+        try FunctionCopier(source: source, target: target, records: records).requireNoNamesakes()
         Progress.say("from \(source.title) to \(target.keyOwners.map(\.endpoint.description).joined(separator: ", ")) of \(target.title)")
         let clients = try ClientCheck(source, target, records, otherPools, ignoring: options.ignored)
         self.clients = clients

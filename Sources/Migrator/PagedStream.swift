@@ -42,8 +42,7 @@ struct PagedStream {
         try link.flush()
         return {
             let bytes = try link.receiveEncoded()
-            var reader = ReplyReader()
-            if bytes.first == UInt8(ascii: "-"), let refusal = ReplyValue(bytes.span, reader: &reader) { try check(refusal) }
+            if bytes.first == UInt8(ascii: "-"), let refusal = ReplyValue(bytes.span) { try check(refusal) }
             return StreamPage(bytes, size: size)
         }
     }

@@ -5,16 +5,11 @@ import Observability
 struct Progress {
     private static let intervalMilliseconds = 2000
 
-    private let verb: String
-    private let total: Int
+    let verb: String
+    let total: Int
     private let startedAt = MonotonicClock.nowMilliseconds()
-    private var shownAfterMilliseconds = 0
-    private var count = 0
-
-    init(_ verb: String, total: Int) {
-        self.verb = verb
-        self.total = total
-    }
+    private(set) var shownAfterMilliseconds = 0
+    private(set) var count = 0
 
     static func say(_ line: String) { StandardStreams.writeOutput(line + "\n") }
 

@@ -11,8 +11,6 @@ package struct FrontCounts: Sendable, Equatable {
     private var resp = 0
     private var http = 0
 
-    package init() {}
-
     package subscript(front: Front) -> Int {
         get { front == .resp ? resp : http }
         set { if front == .resp { resp = newValue } else { http = newValue } }

@@ -24,8 +24,6 @@ package struct KeySamples: Sendable {
     private var total = 0
     private var sampleCount = 0
 
-    package init() {}
-
     /// Counts a sample that stands for `weight` reads of `key`.
     mutating func note(_ key: String, weight: Int) {
         (total, sampleCount) = (total + weight, sampleCount + 1)

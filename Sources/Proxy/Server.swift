@@ -185,18 +185,14 @@ private final class ServerLife {
     private func startWorkers(_ budget: DescriptorBudget) throws {
         for index in 0..<loopCount {
             let load = LoopLoad()
-            let settings = settings
-            let log = log
             let door = ControlDoor(mailbox: control.mailbox)
-            let plan = control.plan
-            let loopCount = loopCount
             loads.append(load)
             workers.append(
-                try LoopThread(name: "worker-\(index)") { loop, own in
+                try LoopThread(name: "worker-\(index)") { [settings, log, plan = control.plan, loopCount] loop, own in
                     Worker(
                         loop, index: index, of: loopCount, settings, plan, mailbox: own, control: door, load: load, budget: budget,
                         log: log)
-                } failed: { [writer = configuration.logWriter] error in
+                } failed: { [log, writer = configuration.logWriter] error in
                     log.critical("a worker loop did not start", metadata: ["loop": "\(index)", "error": "\(error)"])
                     writer.flush(milliseconds: 1000)
                     exit(1)
@@ -395,14 +391,5 @@ private final class ServerLife {
 }
 
 extension Logger.Level {
-    init(_ level: Settings.Log.Level) {
-        switch level {
-        case .trace: self = .trace
-        case .debug: self = .debug
-        case .info: self = .info
-        case .notice: self = .notice
-        case .warning: self = .warning
-        case .error: self = .error
-        }
-    }
+    init(_ level: Settings.Log.Level) { self = Self(rawValue: level.rawValue) ?? .info }
 }

@@ -36,11 +36,7 @@ public enum CommandKeys {
         guard traits.firstKey > 0 else { return [] }
         let last = traits.lastKey < 0 ? arguments.count + traits.lastKey : traits.lastKey
         if last == traits.firstKey, last < arguments.count { return [arguments[last]] }
-        var keys: [Range<Int>] = []
-        for index in stride(from: traits.firstKey, through: min(last, arguments.count - 1), by: max(1, traits.keyStep)) {
-            keys.append(arguments[index])
-        }
-        return keys
+        return stride(from: traits.firstKey, through: min(last, arguments.count - 1), by: max(1, traits.keyStep)).map { arguments[$0] }
     }
 
     /// Returns the position of the argument that gives the number of keys, which follow it, and the position of one more key, if

@@ -14,9 +14,7 @@ public enum CommandWord {
         guard word.count >= count, word.count == count || word[count] == 0 else { return false }
         return ASCII.equalsIgnoringCase(word.extracting(0..<count), expected)
     }
-}
 
-extension CommandWord {
     /// Returns whether Redis reads `word` as `expected`, ignoring case and anything after a NUL.
     public static func equals(_ word: [UInt8], _ expected: StaticString) -> Bool { equals(word.span, expected) }
 }

@@ -18,8 +18,7 @@ public struct ReplyStream: ~Copyable {
     /// - Throws: ``ReplyError`` if the bytes are not RESP or a reply is too large. The connection is unusable then.
     public mutating func next() throws(ReplyError) -> ReplyValue? {
         guard let byteCount = try completeReplyBytes() else { return nil }
-        var reader = ReplyReader()
-        let value = buffer.withSpan { ReplyValue($0.extracting(0..<byteCount), reader: &reader) }
+        let value = buffer.withSpan { ReplyValue($0.extracting(0..<byteCount)) }
         buffer.consume(byteCount)
         guard let value else { throw ReplyError(.invalidLength) }
         return value

@@ -37,10 +37,8 @@ public indirect enum ReplyValue: Sendable, Equatable {
     public var fields: [String: String]? {
         guard let elements else { return nil }
         var fields: [String: String] = [:]
-        var index = 0
-        while index + 1 < elements.count {
-            if let name = elements[index].text { fields[name] = elements[index + 1].text ?? "" }
-            index += 2
+        for index in stride(from: 1, to: elements.count, by: 2) {
+            if let name = elements[index - 1].text { fields[name] = elements[index].text ?? "" }
         }
         return fields
     }
@@ -49,6 +47,12 @@ public indirect enum ReplyValue: Sendable, Equatable {
     public init?(_ bytes: Span<UInt8>, reader: inout ReplyReader, depthMax: Int = 128) {
         guard let token = reader.next(in: bytes) else { return nil }
         self.init(token, bytes, &reader, depthMax)
+    }
+
+    /// Does the same from the start of `bytes`.
+    public init?(_ bytes: Span<UInt8>, depthMax: Int = 128) {
+        var reader = ReplyReader()
+        self.init(bytes, reader: &reader, depthMax: depthMax)
     }
 
     /// - Parameter depth: how many more levels of aggregates may be nested here.
@@ -87,8 +91,7 @@ public indirect enum ReplyValue: Sendable, Equatable {
         case .simpleError(let range), .bulkError(let range): self = .error(text(range))
         case .integer(let value): self = .integer(value)
         case .bulkString(let range), .verbatimString(_, let range):
-            let copy = [UInt8](bytes.extracting(range))
-            self = .bulkString(copy)
+            self = .bulkString([UInt8](bytes.extracting(range)))
         case .nullBulkString, .nullArray, .null: self = .null
         case .boolean(let value): self = .boolean(value)
         case .double(let range), .bigNumber(let range): self = .number(text(range))

@@ -27,6 +27,12 @@ public enum ReplyWriter {
         }
     }
 
+    public static func bytes(of value: ReplyValue, protocolVersion: Int) -> [UInt8] {
+        var output: [UInt8] = []
+        append(value, protocolVersion: protocolVersion, to: &output)
+        return output
+    }
+
     private static func appendLine(_ marker: StaticString, _ text: String, to output: inout [UInt8]) {
         output.append(marker)
         output.append(utf8: text)

@@ -47,8 +47,6 @@ final class Farewell: StreamSocketDelegate {
         }
     }
 
-    func streamOpened(_ socket: StreamSocket) {}
-
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         client.context.noteDropped(requests.add(input: bytes.bindMemory(to: UInt8.self).span), reason)
         proceed(on: socket)

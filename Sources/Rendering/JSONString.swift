@@ -1,9 +1,6 @@
 /// Text as JSON strings, for uses other than rendering replies: logs and the admin port.
 public enum JSONString {
-    /// Appends `bytes` quoted and escaped. Invalid UTF-8 is replaced.
-    public static func append(bytes: Span<UInt8>, to output: inout [UInt8]) { _ = JSONText.appendQuoted(bytes, to: &output) }
-
-    /// Does the same for a value of Redis, and keeps its bytes; see ``JSONText``.
+    /// Appends a value of Redis quoted and escaped, and keeps its bytes; see ``JSONText``.
     public static func append(value: Span<UInt8>, to output: inout [UInt8]) { _ = JSONText.appendQuoted(value, keepsBytes: true, to: &output) }
 
     /// Appends `text` quoted and escaped.

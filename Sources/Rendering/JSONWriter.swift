@@ -10,8 +10,6 @@ struct JSONWriter: JSONListWriter {
     private(set) var replaced = false
     let rules: RenderRules
 
-    init(rules: RenderRules) { self.rules = rules }
-
     mutating func reply(_ bytes: Span<UInt8>, shape: ReplyShape, to output: inout [UInt8]) -> Bool {
         guard let token = reader.nextValue(in: bytes, depth: 0) else { return false }
         if case .simpleString(let range) = token {

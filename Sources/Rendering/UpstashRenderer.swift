@@ -67,9 +67,7 @@ private struct UpstashWriter: JSONListWriter {
     var reader = ReplyReader()
     /// Whether any text so far was not valid UTF-8.
     private(set) var replaced = false
-    private let isBase64: Bool
-
-    init(isBase64: Bool) { self.isBase64 = isBase64 }
+    let isBase64: Bool
 
     mutating func answers(_ token: ReplyToken, in bytes: Span<UInt8>, to output: inout [UInt8]) -> Bool {
         guard case .array(let count) = token else { return answer(token, in: bytes, depth: 0, to: &output) }

@@ -113,9 +113,6 @@ package struct MasterAgreement: Sendable {
     /// Number of known sentinels.
     package var knownCount: Int { known.count }
 
-    /// Returns the number of sentinels with a recent answer.
-    package func answeringCount(now: Int) -> Int { fresh(now).count }
-
     /// Returns the number of sentinels that recently named the adopted master.
     package func agreeingCount(now: Int) -> Int {
         fresh(now).count { $0.claim?.endpoint == adopted?.endpoint && adopted != nil }

@@ -6,12 +6,6 @@ package struct MasterBacking: Sendable, Equatable {
     package var isConfirmed: Bool
     /// Whether a server's hello channel names a newer master and the sentinels have not answered for it yet.
     package var isHelloPending: Bool
-
-    package init(confirmedAt: Int?, isConfirmed: Bool, isHelloPending: Bool) {
-        self.confirmedAt = confirmedAt
-        self.isConfirmed = isConfirmed
-        self.isHelloPending = isHelloPending
-    }
 }
 
 extension MasterAgreement {

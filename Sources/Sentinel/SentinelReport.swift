@@ -144,11 +144,6 @@ package struct SentinelPeer: Sendable, Hashable {
     package var endpoint: Endpoint
     package var runID: String
     package var id: SentinelID { SentinelID(runID) }
-
-    package init(endpoint: Endpoint, runID: String) {
-        self.endpoint = endpoint
-        self.runID = runID
-    }
 }
 
 extension SentinelReport {

@@ -19,8 +19,6 @@ package struct Topology: Sendable, Equatable {
         package var isSubscribed: Bool
         package var claim: MasterClaim?
         package var lastEvent: String?
-        /// When the last event arrived, in milliseconds since 1970.
-        package var lastEventAtMilliseconds = 0
         /// Whether it has named another master than the majority for longer than a switch explains.
         package var isContradicting = false
         /// Whether it runs, and refuses Mastergate.

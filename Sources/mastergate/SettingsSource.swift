@@ -15,13 +15,9 @@ struct SettingsSource {
     /// The flags of settings by their names without dashes.
     static let settingFlags = Dictionary(
         SettingKey.all.flatMap { key in key.flags.map { ($0, key) } }, uniquingKeysWith: { first, _ in first })
+}
 
-    init(config: String? = nil, webdisConfig: String? = nil, given: [(flag: String, value: String)] = []) {
-        self.config = config
-        self.webdisConfig = webdisConfig
-        self.given = given
-    }
-
+extension SettingsSource {
     /// Reads a command line that only serves with certain settings, as almost all do: `[run] --flag value --flag=value ...`.
     /// ArgumentParser would do the same, but with so many flags it takes a second in a debug build.
     ///

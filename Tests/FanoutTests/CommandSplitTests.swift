@@ -6,7 +6,10 @@ import Testing
 
 @Suite("Commands that are divided") struct CommandSplitTests {
     private func split(_ words: [String], step: Int) -> [(keys: [Int], words: [String])] {
-        CommandSplit(words.map { Array($0.utf8) }, step: step).parts.map { ($0.keyPlaces, $0.arguments.map { String(decoding: $0, as: UTF8.self) }) }
+        CommandSplit(words.map { Array($0.utf8) }, step: step).parts.map { part in
+            let request = part.request
+            return (part.keyPlaces, RequestArguments.all(of: request.span).map { String(decoding: $0, as: UTF8.self) })
+        }
     }
 
     @Test("there is one part for each slot, with its keys in their order") func bySlot() {

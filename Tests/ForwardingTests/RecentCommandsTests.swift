@@ -17,7 +17,7 @@ import Testing
             let request = try #require(parsed)
             let name = Array(words[0].utf8)
             let second = Array((words.dropFirst().first ?? "").utf8)
-            let row = kinds.place(of: name.span, second: second.span)
+            let row = CommandTable.standard.place(of: name.span, second: second.span)
             let kind = kinds.kind(of: name.span, second: second.span)
             #expect(request.row == row && request.kind == kind, "\(words)")
         }

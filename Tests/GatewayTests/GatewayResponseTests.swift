@@ -1,7 +1,7 @@
-import HTTP1
 import Testing
 
 @testable import Gateway
+@testable import HTTP1
 
 @Suite("Responses to commands") struct GatewayResponseTests {
     @Test(

@@ -124,7 +124,7 @@ extension RealServers {
                 $0.sentinelCount = 1
             }
             let proxy = try cluster.mastergate(["--redis-password", "wrong", "--failover-hold", "200ms"])
-            try cluster.waitUntil("the reason to be logged") { proxy.log.contains("WRONGPASS") }
+            try Patience.wait("the reason to be logged") { proxy.log.contains("WRONGPASS") }
             #expect(try proxy.admin("/readyz").status == 503)
             guard case .error(let text) = try proxy.resp().command("PING") else { return #expect(Bool(false)) }
             #expect(text.hasPrefix("NOMASTER"))

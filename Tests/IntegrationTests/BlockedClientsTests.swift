@@ -14,7 +14,7 @@ extension RealServers {
         private static func holdsItem(_ reply: ReplyValue) -> Bool { reply == .bulk("item") || reply.elements?.contains(where: holdsItem) == true }
 
         private func awaitBlocked(_ cluster: LocalCluster, _ server: LocalCluster.Node, _ count: Int) throws {
-            try cluster.waitUntil("the clients to wait") {
+            try Patience.wait("the clients to wait") {
                 try cluster.client(server).command("INFO", "clients").text?.contains("blocked_clients:\(count)\r") == true
             }
         }

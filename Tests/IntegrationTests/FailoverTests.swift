@@ -59,7 +59,7 @@ extension RealServers {
 
             let old = cluster.servers[0]
             let new = try cluster.failOver()
-            try cluster.waitUntil("both fronts to lead to the new master") { try cluster.portBehind(proxy) == new }
+            try Patience.wait("both fronts to lead to the new master") { try cluster.portBehind(proxy) == new }
             for client in clients { #expect(try client.command("CONFIG", "GET", "port").elements?.last == .bulk("\(new)")) }
             #expect(try web.get("/CONFIG/GET/port").text == #"{"CONFIG":["port","\#(new)"]}"#)
             // The old master keeps running and stays writable for seconds, so no client link may be connected to it.
@@ -92,10 +92,10 @@ extension RealServers {
             let sleeper = cluster.sentinels[0]
             sleeper.process?.signal(SIGSTOP)
             let new = try cluster.failOver(asking: cluster.sentinels[1], ignoring: [sleeper])
-            try cluster.waitUntil("the new master") { try cluster.portBehind(proxy) == new }
+            try Patience.wait("the new master") { try cluster.portBehind(proxy) == new }
             sleeper.process?.signal(SIGCONT)
             // It wakes up with its old view until the others correct it. Meanwhile the proxy must not switch back.
-            try cluster.waitUntil("the sleeper to have caught up") {
+            try Patience.wait("the sleeper to have caught up") {
                 #expect(try cluster.portBehind(proxy) == new)
                 return try cluster.masterPort(by: sleeper) == new
             }
@@ -165,7 +165,7 @@ extension RealServers {
             #expect(try #require(try proxy.metric("mastergate_refused_no_master_total")) >= 4)
 
             try cluster.start(cluster.servers[0])
-            try cluster.waitUntil("the master to be back") { try proxy.resp().command("SET", "k", "4") == .ok }
+            try Patience.wait("the master to be back") { try proxy.resp().command("SET", "k", "4") == .ok }
             #expect(try client.command("GET", "k") == .bulk("4"))
         }
     }

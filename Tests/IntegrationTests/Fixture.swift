@@ -86,7 +86,7 @@ extension LocalCluster {
     func failOver(asking sentinel: Node? = nil, ignoring stopped: [Node] = []) throws -> UInt16 {
         let asked = sentinel ?? sentinels[0]
         let old = try #require(try masterPort(by: asked))
-        try waitUntil("SENTINEL FAILOVER to be accepted") {
+        try Patience.wait("SENTINEL FAILOVER to be accepted") {
             try self.sentinelClient(asked).command("SENTINEL", "FAILOVER", self.options.masterName) == .simpleString("OK")
         }
         return try awaitSwitch(from: old, ignoring: stopped)
@@ -96,7 +96,7 @@ extension LocalCluster {
     func awaitSwitch(from old: UInt16, ignoring stopped: [Node] = []) throws -> UInt16 {
         var new: UInt16 = old
         for sentinel in sentinels where !stopped.contains(where: { $0 === sentinel }) {
-            try waitUntil("\(sentinel.name) to name the new master") {
+            try Patience.wait("\(sentinel.name) to name the new master") {
                 let port = try self.masterPort(by: sentinel)
                 if let port, port != old { new = port }
                 return port != nil && port != old

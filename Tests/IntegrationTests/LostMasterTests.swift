@@ -142,7 +142,7 @@ extension RealServers {
             let web = try proxy.http()
             try web.send("GET /BRPOP/w/30 HTTP/1.1\r\nHost: x\r\n\r\n")
             let master = cluster.servers[0]
-            try cluster.waitUntil("the clients to wait") {
+            try Patience.wait("the clients to wait") {
                 try cluster.client(master).command("INFO", "clients").text?.contains("blocked_clients:2") == true
             }
             try cluster.client(master).command("REPLICAOF", "127.0.0.1", "\(cluster.servers[1].port)")
@@ -179,7 +179,7 @@ extension RealServers {
             }
             for server in cluster.servers[1...] { try cluster.client(server).command("SCRIPT", "FLUSH") }
             let new = try cluster.failOver()
-            try cluster.waitUntil("the new master") { try cluster.portBehind(proxy) == new }
+            try Patience.wait("the new master") { try cluster.portBehind(proxy) == new }
             for client in clients {
                 #expect(try client.command("EVALSHA", digest, "0") == .bulk("loaded"))
                 #expect(try client.command("EVALSHA", digests[0], "0") == .bulk("evaluated"))
@@ -224,7 +224,7 @@ extension RealServers {
             #expect(try direct.command("DEBUG", "POPULATE", "2000", "key", "100").text != nil)
             // DEBUG RELOAD takes more than a second, during which the server answers every command with LOADING.
             try direct.send("DEBUG", "RELOAD")
-            try cluster.waitUntil("the server to load") {
+            try Patience.wait("the server to load") {
                 if case .error(let text) = try cluster.client(master).command("GET", "k") { text.hasPrefix("LOADING") } else { false }
             }
             #expect(try client.command("INCR", "n") == .integer(1))

@@ -23,7 +23,7 @@ extension RealServers {
                 replicas: [["ip", "127.0.0.1", "port", "\(master.port)", "flags", "slave", "master-link-status", "ok"]])
             let proxy = try cluster.mastergate(["--redis-password", "s3cret"], sentinels: list(cluster, [liar]))
             try proxy.awaitReady()
-            try cluster.waitUntil("the warning") { proxy.log.contains("a sentinel contradicts the majority") }
+            try Patience.wait("the warning") { proxy.log.contains("a sentinel contradicts the majority") }
             #expect(try cluster.portBehind(proxy) == cluster.servers[0].port)
             #expect(master.requests.isEmpty)
             let (code, status) = try Program.run(["status", "--admin", "127.0.0.1:\(proxy.adminPort)"], in: cluster.folder)
@@ -31,7 +31,7 @@ extension RealServers {
             #expect(status.split(separator: "\n").contains { $0.contains("127.0.0.1:\(liar.port)") && $0.contains("contradicts the majority") })
             // A real failover is still followed.
             let port = try cluster.failOver()
-            try cluster.waitUntil("the new master") { try cluster.portBehind(proxy) == port }
+            try Patience.wait("the new master") { try cluster.portBehind(proxy) == port }
             #expect(proxy.log.components(separatedBy: "a sentinel contradicts the majority").count == 2)
         }
 
@@ -61,7 +61,7 @@ extension RealServers {
             let liar = try FalseServer.sentinel(master: cluster.servers[0].port, flood: (0..<50).flatMap { _ in event })
             let proxy = try cluster.mastergate(sentinels: list(cluster, [liar]))
             try proxy.awaitReady()
-            try cluster.waitUntil("the count") {
+            try Patience.wait("the count") {
                 proxy.log.contains("sentinel event, repeated") && proxy.log.contains("a sentinel sends more events than are logged")
             }
             #expect(proxy.log.split(separator: "\n").count { $0.contains("+sdown") } < 10)

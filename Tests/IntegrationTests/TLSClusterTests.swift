@@ -1,7 +1,8 @@
 import EventLoop
-import LocalCluster
 import RESP
 import Testing
+
+@testable import LocalCluster
 
 extension RealServers {
     @Suite("TLS through a failover") struct TLSThroughAFailover {
@@ -88,9 +89,9 @@ extension RealServers {
             }
             let identity = ["--sentinel-tls-cert", certificates.certificate("client"), "--sentinel-tls-key", certificates.key("client")]
             let proxy = try cluster.mastergate(identity + ["--sentinel-tls-ca", certificates.certificate("other")])
-            try cluster.waitUntil("the refusal to be logged") { proxy.log.contains("certificate verify failed") }
+            try Patience.wait("the refusal to be logged") { proxy.log.contains("certificate verify failed") }
             let misled = try cluster.mastergate(identity + ["--sentinel-tls-ca", certificates.authority, "--sentinel-tls-server-name", "other.test"])
-            try cluster.waitUntil("the mismatch to be logged") { misled.log.contains("hostname mismatch") }
+            try Patience.wait("the mismatch to be logged") { misled.log.contains("hostname mismatch") }
             #expect(try proxy.admin("/readyz").status == 503)
             #expect(try misled.admin("/readyz").status == 503)
         }

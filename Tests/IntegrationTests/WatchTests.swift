@@ -10,7 +10,7 @@ extension RealServers {
         @Test("a proxy that starts before the cluster finds it later") func aProxyThatStartsBeforeTheClusterFindsItLater() throws {
             let cluster = try LocalCluster.prepared()
             let proxy = try cluster.mastergate()
-            try cluster.waitUntil("the admin port") { try proxy.admin("/livez").status == 200 }
+            try Patience.wait("the admin port") { try proxy.admin("/livez").status == 200 }
             #expect(try proxy.admin("/readyz").status == 503)
             #expect(try proxy.admin("/readyz").text.contains("no master found yet"))
             let early = try proxy.resp()
@@ -26,7 +26,7 @@ extension RealServers {
             let cluster = try LocalCluster.started()
             let proxy = try cluster.mastergate(sentinels: "127.0.0.1:\(cluster.sentinels[1].port)")
             try proxy.awaitReady()
-            try cluster.waitUntil("all sentinels to be known and to agree") {
+            try Patience.wait("all sentinels to be known and to agree") {
                 let sentinels = try proxy.firstMaster()["sentinels"] as? [[String: Any]] ?? []
                 return sentinels.count == 3
                     && sentinels.allSatisfy {
@@ -35,7 +35,7 @@ extension RealServers {
                     }
             }
             #expect(try proxy.firstMaster()["majority"] as? Int == 2)
-            try cluster.waitUntil("both replicas with their lag") {
+            try Patience.wait("both replicas with their lag") {
                 let replicas = try proxy.firstMaster()["replicas"] as? [[String: Any]] ?? []
                 return replicas.count == 2 && replicas.allSatisfy { $0["online"] as? Bool == true && $0["lag_bytes"] is Int }
             }
@@ -83,7 +83,7 @@ extension RealServers {
             func port(behind port: UInt16) throws -> String? {
                 try RESPClient(port: port).command("CONFIG", "GET", "port").elements?.last?.text
             }
-            try first.waitUntil("both masters") {
+            try Patience.wait("both masters") {
                 try port(behind: firstPort) == "\(first.servers[0].port)" && port(behind: otherPort) == "\(second.servers[0].port)"
             }
         }
@@ -133,7 +133,7 @@ extension RealServers {
             let proxy = try cluster.mastergate()
             try proxy.awaitReady()
             for sentinel in cluster.sentinels[..<2] { sentinel.process?.kill9() }
-            try cluster.waitUntil("the loss to be told") { try proxy.firstMaster()["quorum"] as? Bool == false }
+            try Patience.wait("the loss to be told") { try proxy.firstMaster()["quorum"] as? Bool == false }
             #expect(try proxy.resp().command("SET", "k", "1") == .ok)
             let readiness = try proxy.admin("/readyz")
             #expect(readiness.status == 200)
@@ -148,13 +148,13 @@ extension RealServers {
             try proxy.awaitReady()
             #expect(try proxy.resp().command("SET", "k", "1") == .ok)
             for sentinel in cluster.sentinels[..<2] { sentinel.process?.kill9() }
-            try cluster.waitUntil("the refusal") { try proxy.admin("/readyz").status == 503 }
+            try Patience.wait("the refusal") { try proxy.admin("/readyz").status == 503 }
             guard case .error(let text) = try proxy.resp().command("SET", "k", "2") else {
                 return #expect(Bool(false), "an error was due")
             }
             #expect(text.hasPrefix("NOMASTER no majority of sentinels answers"))
             for sentinel in cluster.sentinels[..<2] { try cluster.start(sentinel) }
-            try cluster.waitUntil("service again") { try proxy.resp().command("SET", "k", "3") == .ok }
+            try Patience.wait("service again") { try proxy.resp().command("SET", "k", "3") == .ok }
         }
     }
 }

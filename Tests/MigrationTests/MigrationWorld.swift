@@ -1,6 +1,7 @@
-import Migration
 import TestSupport
 import Testing
+
+@testable import Migration
 
 /// A source, its sentinels, a target and two instances. Writes are numbers, and anything may happen between two steps.
 struct MigrationWorld {
@@ -89,7 +90,7 @@ struct MigrationWorld {
         write(atTarget: false)
         for instance in haveMoved.indices where happens(70) {
             if happens(faultPercent) { haveMoved[instance] = false }
-            let entry = record.map { MoveRecord.Entry(MoveRecord(identity: "a"), $0, nil) }
+            let entry = record.map { MoveRecord.Entry(record: MoveRecord(identity: "a"), state: $0, stamp: nil) }
             var evidence = MoveEvidence(source: isFenced ? .fenced(nil) : .serving(nil), records: happens(faultPercent) ? [] : [entry])
             evidence.targetHasKeys = true
             switch MoveVerdict(evidence) {

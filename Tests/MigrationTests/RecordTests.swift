@@ -1,6 +1,7 @@
-import Migration
 import RESP
 import Testing
+
+@testable import Migration
 
 @Suite("Records of a migration") struct RecordTests {
     private static let record = MoveRecord(identity: "a")
@@ -13,7 +14,8 @@ import Testing
     private static func verdict(
         _ source: MoveEvidence.Source, _ states: [MoveRecord.State?], stamp: SourceStamp? = stamp(), _ change: (inout MoveEvidence) -> Void = { _ in }
     ) -> MoveVerdict {
-        var evidence = MoveEvidence(source: source, records: states.map { state in state.map { MoveRecord.Entry(record, $0, stamp) } })
+        var evidence = MoveEvidence(
+            source: source, records: states.map { state in state.map { MoveRecord.Entry(record: record, state: $0, stamp: stamp) } })
         change(&evidence)
         return MoveVerdict(evidence)
     }
@@ -72,7 +74,7 @@ import Testing
     func formerRelease(state: MoveRecord.State) {
         let name = "mastergate_move_af63dc4c8601ec8c"
         let reply: ReplyValue = [["library_name", "\(name)", "engine", "LUA", "functions", [["name", "\(name)_\(state)", "description", .null]]]]
-        #expect(Self.record.entries(in: reply, about: Self.stamp().subject) == [MoveRecord.Entry(Self.record, state, nil)])
+        #expect(Self.record.entries(in: reply, about: Self.stamp().subject) == [MoveRecord.Entry(record: Self.record, state: state, stamp: nil)])
         #expect(Self.library(loadedBy: Self.record.update(to: state, Self.stamp()))["functions"].items[0]["name"] == "\(name)_\(state)")
     }
 
@@ -82,8 +84,11 @@ import Testing
         let earlier = Self.stamp(process: "earlier")
         let commands = [Self.record.update(to: .moved, earlier), alias.update(to: .copying, Self.stamp())]
         let reply = ReplyValue.array(commands.map(Self.library))
-        let own = MoveRecord.Entry(Self.record, .moved, earlier)
-        #expect(Self.record.entries(in: reply, about: Self.stamp().subject) == [MoveRecord.Entry(alias, .copying, Self.stamp()), own])
+        let own = MoveRecord.Entry(record: Self.record, state: .moved, stamp: earlier)
+        #expect(
+            Self.record.entries(in: reply, about: Self.stamp().subject) == [
+                MoveRecord.Entry(record: alias, state: .copying, stamp: Self.stamp()), own,
+            ])
         #expect(Self.record.entries(in: reply, about: .init(processID: "p", KeyPlacement(hashTag: "t", isStandalone: false))) == [own])
     }
 

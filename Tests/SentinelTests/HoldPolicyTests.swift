@@ -1,6 +1,7 @@
 import Bytes
-import Sentinel
 import Testing
+
+@testable import Sentinel
 
 /// A policy whose time advances when the test wants. The sentinels back the adopted master, unless a test says otherwise.
 private final class Driven {

@@ -1,5 +1,6 @@
-import Sentinel
 import Testing
+
+@testable import Sentinel
 
 @Suite("Agreement: the first master") struct FirstMasterTests {
     private let first = claim("a", 1)
@@ -83,7 +84,7 @@ import Testing
         var watched = Watched()
         #expect(watched.reports("s9", first).isEmpty)
         #expect(watched.passes(400).isEmpty)
-        #expect(watched.agreement.answeringCount(now: watched.now) == 0)
+        #expect(watched.agreement.fresh(watched.now).count == 0)
     }
 }
 
@@ -277,7 +278,7 @@ import Testing
         #expect(watched.agreement.sentinelsBecameKnown([SentinelID("s1")], now: 0).isEmpty)
         #expect(watched.agreement.knownCount == 1)
         #expect(watched.agreement.majority == 1)
-        #expect(watched.agreement.answeringCount(now: 0) == 1)
+        #expect(watched.agreement.fresh(0).count == 1)
         #expect(watched.reports("s2", claim("b", 2)).isEmpty)
         let four = Set((1...4).map { SentinelID("s\($0)") })
         #expect(watched.agreement.sentinelsBecameKnown(four, now: 0).isEmpty)
@@ -293,6 +294,6 @@ import Testing
         _ = watched.reports("s2", claim("z", 0))
         #expect(watched.agreement.agreeingCount(now: watched.now) == 2)
         #expect(watched.agreement.agreeingCount(now: 2001) == 1)
-        #expect(watched.agreement.answeringCount(now: 2001) == 2)
+        #expect(watched.agreement.fresh(2001).count == 2)
     }
 }

@@ -68,7 +68,7 @@ struct RealSentinelTests {
         defer { cluster.stop() }
         try cluster.startServers()
         try cluster.startSentinels()
-        try cluster.waitUntil("the leader to have both replicas' INFO") {
+        try Patience.wait("the leader to have both replicas' INFO") {
             let replicas = try cluster.sentinelClient(cluster.sentinels[0]).command("SENTINEL", "REPLICAS", "mymaster").elements ?? []
             return replicas.allSatisfy { $0.fields?["master-link-status"] == "ok" }
         }

@@ -46,12 +46,9 @@ public enum Resolver {
             var storage = sockaddr_storage()
             let length = min(Int(entry.pointee.ai_addrlen), MemoryLayout<sockaddr_storage>.size)
             if let address = entry.pointee.ai_addr { memcpy(&storage, address, length) }
-            if let ip = SocketAddress(storage)?.ip {
-                let withPort = SocketAddress(ip, port: port)
-                if !found.contains(withPort) { found.append(withPort) }
-            }
+            if let ip = SocketAddress(storage)?.ip { found.append(SocketAddress(ip, port: port)) }
             next = entry.pointee.ai_next
         }
-        return found.isEmpty ? .failure(IOError("resolve \(host)", detail: "no address")) : .success(found)
+        return found.isEmpty ? .failure(IOError("resolve \(host)", detail: "no address")) : .success(found.distinct)
     }
 }

@@ -31,9 +31,6 @@ extension SocketAddress {
         let fd = socket(family, Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         guard fd >= 0 else { return nil }
         defer { close(fd) }
-        var storage = sockaddr_storage()
-        var length = socklen_t(MemoryLayout<sockaddr_storage>.size)
-        guard withPointer({ mg_connect(fd, $0, $1) }) == 0, mg_getsockname(fd, &storage, &length) == 0 else { return nil }
-        return SocketAddress(storage)
+        return withPointer({ mg_connect(fd, $0, $1) }) == 0 ? SocketAddress(boundTo: fd) : nil
     }
 }

@@ -44,6 +44,14 @@ public struct SocketAddress: Sendable, Hashable, CustomStringConvertible {
         place = parsed
     }
 
+    /// The local address of a socket.
+    init?(boundTo fd: Int32) {
+        var storage = sockaddr_storage()
+        var length = socklen_t(MemoryLayout<sockaddr_storage>.size)
+        guard mg_getsockname(fd, &storage, &length) == 0 else { return nil }
+        self.init(storage)
+    }
+
     /// Nil for a Unix socket.
     public var ip: IPAddress? { if case .internet(let ip, _) = place { ip } else { nil } }
 
@@ -111,12 +119,7 @@ public struct SocketAddress: Sendable, Hashable, CustomStringConvertible {
 
 extension StreamSocket {
     /// The address of this end; nil if there is none, for example after closing.
-    public var localAddress: SocketAddress? {
-        var storage = sockaddr_storage()
-        var length = socklen_t(MemoryLayout<sockaddr_storage>.size)
-        guard mg_getsockname(fd, &storage, &length) == 0 else { return nil }
-        return SocketAddress(storage)
-    }
+    public var localAddress: SocketAddress? { SocketAddress(boundTo: fd) }
 
     /// The peer's address, or that of the client it speaks for; nil if it is no longer connected.
     public var peer: SocketAddress? {

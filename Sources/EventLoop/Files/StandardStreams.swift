@@ -6,14 +6,11 @@ public enum StandardStreams {
     /// Writes all of `bytes` to standard error; whatever cannot be written is lost.
     public static func writeError(_ bytes: [UInt8]) { writeAll(bytes, to: 2) }
 
-    /// Writes all of `bytes` to standard output; whatever cannot be written is lost.
-    public static func writeOutput(_ bytes: [UInt8]) { writeAll(bytes, to: 1) }
-
     /// Writes `text` to standard error for people. All control characters but line ends and tabs are escaped.
     public static func writeError(_ text: String) { writeError(Array(VisibleText.escaped(text, keepingLines: true).utf8)) }
 
     /// Writes `text` to standard output for people, escaped in the same way.
-    public static func writeOutput(_ text: String) { writeOutput(Array(VisibleText.escaped(text, keepingLines: true).utf8)) }
+    public static func writeOutput(_ text: String) { writeAll(Array(VisibleText.escaped(text, keepingLines: true).utf8), to: 1) }
 
     /// Writes a C string to standard output as it is.
     public static func writeOutput(cString text: UnsafePointer<CChar>) { writeAll(UnsafeRawBufferPointer(start: text, count: strlen(text)), to: 1) }

@@ -82,8 +82,7 @@ public final class SuccessorProcess {
     private func end(_ outcome: Outcome) {
         channel = nil
         deadline = nil
-        guard let done else { return }
-        self.done = nil
+        guard let done = done.take() else { return }
         loop.retire(self)
         done(outcome)
     }

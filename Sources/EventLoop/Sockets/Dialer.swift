@@ -79,5 +79,4 @@ public final class Dialer: StreamSocketDelegate {
 
     public func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {}
     public func streamReachedEnd(_ socket: StreamSocket) {}
-    public func streamDrained(_ socket: StreamSocket) {}
 }

@@ -61,10 +61,7 @@ public final class ListeningSocket: Sendable {
         }
         self.fd = fd
         isInherited = false
-        var storage = sockaddr_storage()
-        var length = socklen_t(MemoryLayout<sockaddr_storage>.size)
-        _ = mg_getsockname(fd, &storage, &length)
-        self.address = address.unixPath == nil ? SocketAddress(storage) ?? address : address
+        self.address = address.unixPath == nil ? SocketAddress(boundTo: fd) ?? address : address
     }
 
     deinit { close(fd) }

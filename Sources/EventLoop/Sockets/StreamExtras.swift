@@ -60,7 +60,6 @@ extension StreamSocket {
         if readEvent == nil { readEvent = SocketEvent(fd: fd, reading: true, handler: self) }
         readEvent?.add()
     }
-    func unwatchReadable() { readEvent?.remove() }
 
     var isWaitingWritable: Bool { extras.map { $0.writeEvent?.isAdded == true || $0.isCarrierFull } ?? false }
 

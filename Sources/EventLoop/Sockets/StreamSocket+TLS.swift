@@ -31,7 +31,7 @@ extension StreamSocket {
             unwatchWritable()
             watchReadable()
         case .wantsWrite:
-            unwatchReadable()
+            readEvent?.remove()
             watchWritable()
         case .ended: handshakeFailed(IOError("TLS handshake", detail: "closed by the peer", tlsFault: .ended))
         case .failed(let error): handshakeFailed(error)

@@ -20,6 +20,8 @@ public protocol StreamSocketDelegate: AnyObject {
 
 extension StreamSocketDelegate {
     public var readsUpToReset: Bool { false }
+    public func streamOpened(_ socket: StreamSocket) {}
+    public func streamDrained(_ socket: StreamSocket) {}
     public func spliceTarget(of socket: StreamSocket) -> SpliceTarget? { nil }
     public func stream(_ socket: StreamSocket, spliced count: Int) {}
 }

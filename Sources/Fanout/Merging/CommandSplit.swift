@@ -11,9 +11,6 @@ struct CommandSplit {
         fileprivate let whole: [[UInt8]]
         fileprivate let step: Int
 
-        /// The arguments for the part: the command's name, and each of its keys with what belongs to it.
-        var arguments: [[UInt8]] { [whole[0]] + keyPlaces.flatMap { whole[($0 * step + 1)...].prefix(step) } }
-
         var request: [UInt8] {
             var output: [UInt8] = []
             CommandWriter.appendHead(argumentCount: 1 + keyPlaces.count * step, to: &output)

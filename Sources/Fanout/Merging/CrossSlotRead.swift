@@ -110,18 +110,9 @@ struct CrossSlotRead {
 
     /// Returns the places of each slot's keys, in the order of the first ones.
     private static func bySlot(_ keys: [[UInt8]], _ manner: Manner) -> [(slot: Int, places: [Int])] {
-        var slots: [(slot: Int, places: [Int])] = []
-        var indices: [Int: Int] = [:]
-        for (place, key) in keys.enumerated() {
-            let slot = manner.slot(key.span)
-            if let index = indices[slot] {
-                slots[index].places.append(place)
-            } else {
-                indices[slot] = slots.count
-                slots.append((slot, [place]))
-            }
-        }
-        return slots
+        let slots: [Int] = keys.map { manner.slot($0.span) }
+        let places: [Int: [Int]] = Dictionary(grouping: keys.indices) { slots[$0] }
+        return places.sorted { $0.value[0] < $1.value[0] }.map { ($0.key, $0.value) }
     }
 
     private static func isNumbered(_ name: String) -> Bool { name == "SINTERCARD" || name.hasPrefix("Z") }

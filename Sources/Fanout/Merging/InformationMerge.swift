@@ -19,7 +19,7 @@ enum InformationMerge {
 
     /// - Parameter replies: whole replies, each a bulk or verbatim string.
     static func merged(_ replies: [[UInt8]]) -> [UInt8] {
-        let texts = replies.compactMap(text)
+        let texts = replies.compactMap { ReplyValue($0.span)?.text }
         guard let first = texts.first else { return replies[0] }
         var sums: [Substring: Int64] = [:]
         var databases: [Substring: [Int64]] = [:]
@@ -93,9 +93,4 @@ enum InformationMerge {
         "redis_mode": "redis_mode:standalone", "server_mode": "server_mode:standalone", "cluster_enabled": "cluster_enabled:0", "role": "role:master",
         "connected_slaves": "connected_slaves:0",
     ]
-
-    private static func text(_ reply: [UInt8]) -> String? {
-        var reader = ReplyReader()
-        return ReplyValue(reply.span, reader: &reader)?.text
-    }
 }

@@ -63,19 +63,14 @@ public struct LongestSubsequence: Sendable, Equatable {
         let length = Int(lengths.last ?? 0)
         if form == .length { return Array(":\(length)\r\n".utf8) }
         let matches = Self.matches(first, second, lengths)
-        return form == .matches ? reply(matches, length) : Self.bulk(matches.reversed().flatMap { first[$0.first] })
+        guard form == .text else { return reply(matches, length) }
+        return ReplyWriter.bytes(of: .bulkString(matches.reversed().flatMap { first[$0.first] }), protocolVersion: protocolVersion)
     }
 
     private static func text(_ reply: [UInt8]) -> [UInt8] {
         var reader = ReplyReader()
         guard case .bulkString(let range)? = reader.next(in: reply.span) else { return [] }
         return Array(reply[range])
-    }
-
-    private static func bulk(_ text: [UInt8]) -> [UInt8] {
-        var output: [UInt8] = []
-        text.withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &output) }
-        return output
     }
 
     /// Returns the parts that both have, the last one first. Of several ways through the table, it is the one that Redis takes.

@@ -73,15 +73,10 @@ enum StatisticsMerge {
     private static func number(_ value: ReplyValue) -> Int64 { if case .integer(let number) = value { number } else { 0 } }
 
     private static func encoded(_ value: ReplyValue, like replies: [[UInt8]]) -> [UInt8] {
-        var output: [UInt8] = []
-        ReplyWriter.append(value, protocolVersion: replies.first?.first == UInt8(ascii: "%") ? 3 : 2, to: &output)
-        return output
+        ReplyWriter.bytes(of: value, protocolVersion: replies.first?.first == UInt8(ascii: "%") ? 3 : 2)
     }
 
-    private static func tree(_ reply: [UInt8]) -> ReplyValue? {
-        var reader = ReplyReader()
-        return ReplyValue(reply.span, reader: &reader)
-    }
+    private static func tree(_ reply: [UInt8]) -> ReplyValue? { ReplyValue(reply.span) }
 
     private static func pairs(_ value: ReplyValue) -> [(ReplyValue, ReplyValue)] {
         let elements = value.elements ?? []

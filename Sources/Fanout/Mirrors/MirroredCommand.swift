@@ -97,8 +97,7 @@ struct MirroredCommand {
     func effect(after reply: [UInt8], _ routes: KeyRoutes) -> [MirroredCommand] {
         if ReplyMerge.isError(reply) { return callsScript && ErrorOrigin.isOfScript(reply) ? [self] : [] }
         guard knownEffect != nil || needsTransaction else { return pieces(routes) }
-        var reader = ReplyReader()
-        let value = knownEffect == .streamRead ? .null : ReplyValue(reply.span, reader: &reader) ?? .null
+        let value = knownEffect == .streamRead ? .null : ReplyValue(reply.span) ?? .null
         // A blocking command that has timed out has taken nothing.
         guard let knownEffect else { return value == .null ? [] : [self] }
         let commands = knownEffect.commands(for: words, after: value).compactMap { MirroredCommand(CommandWriter.encode($0), table, isEffect: true) }

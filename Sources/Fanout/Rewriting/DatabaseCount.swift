@@ -40,8 +40,7 @@ struct DatabaseCount {
 
     /// Returns the client's reply, in the protocol of the server's.
     func applied(to reply: [UInt8]) -> [UInt8] {
-        var reader: ReplyReader = ReplyReader()
-        guard let elements = ReplyValue(reply.span, reader: &reader)?.elements else { return reply }
+        guard let elements = ReplyValue(reply.span)?.elements else { return reply }
         var pairs: [[ReplyValue]] = stride(from: 1, to: elements.count, by: 2).map { [elements[$0 - 1], elements[$0]] }
         let told: ReplyValue? = pairs.first { Self.names($0, Self.clusterSetting) }?.last
         let count: ReplyValue = fixedCount.map { .bulkString(Array("\($0)".utf8)) } ?? told ?? .bulkString(Array("1".utf8))
@@ -49,9 +48,7 @@ struct DatabaseCount {
             pairs.removeAll { Self.names($0, Self.clusterSetting) }
         }
         let corrected: [ReplyValue] = pairs.flatMap { Self.names($0, Self.setting) ? [$0[0], count] : $0 }
-        var output: [UInt8] = []
-        ReplyWriter.append(.map(corrected), protocolVersion: reply.first == UInt8(ascii: "%") ? 3 : 2, to: &output)
-        return output
+        return ReplyWriter.bytes(of: .map(corrected), protocolVersion: reply.first == UInt8(ascii: "%") ? 3 : 2)
     }
 
     /// A server repeats a name in the client's spelling.

@@ -43,25 +43,18 @@ enum ReplyRewrite {
         case _ where ReplyMerge.isError(reply): return reply
         case .databases(let count): return count.applied(to: reply)
         case .names(let names): return RoutedKeys.forClients(reply, names)
-        case .list(let listing): return CommandWriter.encode(listing.names(of: Self.value(reply)?.elements))
+        case .list(let listing): return CommandWriter.encode(listing.names(of: ReplyValue(reply.span)?.elements))
         case .page(let listing):
-            guard let parts = Self.value(reply)?.elements, parts.count == 2, let cursor = parts[0].text else { return reply }
+            guard let parts = ReplyValue(reply.span)?.elements, parts.count == 2, let cursor = parts[0].text else { return reply }
             return Array("*2\r\n$\(cursor.utf8.count)\r\n\(cursor)\r\n".utf8) + CommandWriter.encode(listing.names(of: parts[1].elements))
         case .anyKey(let listing, let protocolVersion):
-            let name = listing.names(of: Self.value(reply).map { [$0] }).randomElement()
-            var output: [UInt8] = []
-            ReplyWriter.append(name.map(ReplyValue.bulkString) ?? .null, protocolVersion: protocolVersion, to: &output)
-            return output
+            let name = listing.names(of: ReplyValue(reply.span).map { [$0] }).randomElement()
+            return ReplyWriter.bytes(of: name.map(ReplyValue.bulkString) ?? .null, protocolVersion: protocolVersion)
         case .results(let rewrites):
             let results = ReplyMerge.elements(reply)
             // Null, if a watched key has changed.
             guard !results.isEmpty else { return reply }
             return ReplyMerge.list(results.enumerated().map { index, result in rewrites[index].map { $0.applied(to: Array(result))[...] } ?? result })
         }
-    }
-
-    private static func value(_ reply: [UInt8]) -> ReplyValue? {
-        var reader = ReplyReader()
-        return ReplyValue(reply.span, reader: &reader)
     }
 }

@@ -60,11 +60,9 @@ enum RoutedKeys {
 
     /// Returns `reply` with the clients' names for its keys.
     static func forClients(_ reply: [UInt8], _ names: [[UInt8]: [UInt8]]) -> [UInt8] {
-        var reader = ReplyReader()
-        guard let value = ReplyValue(reply.span, reader: &reader) else { return reply }
-        var output: [UInt8] = []
+        guard let value = ReplyValue(reply.span) else { return reply }
         let isMap = reply.first == UInt8(ascii: "%")
-        ReplyWriter.append(renamed(value, names, isMap: isMap), protocolVersion: isMap || hasScore(value) ? 3 : 2, to: &output)
+        let output = ReplyWriter.bytes(of: renamed(value, names, isMap: isMap), protocolVersion: isMap || hasScore(value) ? 3 : 2)
         // Nulls are written as they came.
         return value == .null ? reply : output
     }

@@ -49,8 +49,7 @@ struct KeyspaceSweep {
     }
 
     mutating func pageWasAnswered(_ reply: [UInt8]) -> Step {
-        var reader = ReplyReader()
-        guard let parts = ReplyValue(reply.span, reader: &reader)?.elements, parts.count == 2, case .bulkString(let next) = parts[0] else {
+        guard let parts = ReplyValue(reply.span)?.elements, parts.count == 2, case .bulkString(let next) = parts[0] else {
             return .reply(reply)
         }
         let result = Array(ReplyMerge.elements(reply)[1])

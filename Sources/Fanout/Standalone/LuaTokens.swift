@@ -14,9 +14,7 @@ struct LuaTokens: Sequence, IteratorProtocol {
         func isCode(_ code: String) -> Bool { kind != .string && text.elementsEqual(code.utf8) }
     }
 
-    private var rest: ArraySlice<UInt8>
-
-    init(_ text: ArraySlice<UInt8>) { rest = text }
+    var rest: ArraySlice<UInt8>
 
     mutating func next() -> Token? {
         skipSpaceAndComments()

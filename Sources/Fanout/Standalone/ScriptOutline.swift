@@ -21,7 +21,7 @@ struct ScriptOutline {
     private var openCall: (start: Int, depth: Int)?
 
     init(_ body: ArraySlice<UInt8>) {
-        for token in LuaTokens(body) {
+        for token in LuaTokens(rest: body) {
             if token.kind == .string, token.text.count <= Self.nameBytesMax { strings.insert(token.text.map(ASCII.lowercased)) }
             if token.isCode("server") { namesServer = true }
             if token.isCode("_G") || token.isCode("loadstring") || token.isCode("load") { reachesGlobals = true }

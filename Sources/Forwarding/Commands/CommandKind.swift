@@ -242,9 +242,6 @@ public final class CommandKinds {
         return (row, kind)
     }
 
-    /// Returns the place of that command in the built-in table; nil if it is not listed.
-    @inline(__always) public func place(of name: Span<UInt8>, second: Span<UInt8>) -> Int? { table.place(of: name, second: second) }
-
     /// Returns the kind of a command whose place in the table is known; nil if it is not listed.
     @inline(__always) public func kind(at place: Int?, _ name: Span<UInt8>, second: Span<UInt8>) -> CommandKind {
         guard let place else { return kindOfUnlisted(name, second: second) }

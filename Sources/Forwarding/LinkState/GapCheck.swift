@@ -66,8 +66,7 @@ public final class GapCheck {
             hasGap = former.map { !present.isOtherProcess(than: $0) } ?? false
         case .keyEvents:
             // If the server does not tell, the program could not have switched them on.
-            var reader: ReplyReader = ReplyReader()
-            let areOff: Bool = ReplyValue(reply.span, reader: &reader)?.elements?.map(\.text) == [Self.setting, ""]
+            let areOff: Bool = ReplyValue(reply.span)?.elements?.map(\.text) == [Self.setting, ""]
             hasGap = hasGap || areOff
         }
     }

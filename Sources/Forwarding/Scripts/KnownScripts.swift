@@ -37,10 +37,6 @@ public struct KnownScripts: Sendable {
     /// The requests that load all scripts, and their number.
     public var requests: (bytes: [UInt8], count: Int) {
         let scripts: [[UInt8]] = all.compactMap(\.script)
-        var output: [UInt8] = []
-        for script in scripts {
-            CommandWriter.append([Array("SCRIPT".utf8), Array("LOAD".utf8), script], to: &output)
-        }
-        return (output, scripts.count)
+        return (scripts.flatMap { CommandWriter.encode([Array("SCRIPT".utf8), Array("LOAD".utf8), $0]) }, scripts.count)
     }
 }

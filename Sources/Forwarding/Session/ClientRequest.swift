@@ -22,8 +22,7 @@ struct ClientRequest {
             let lineEnd = frame.byteCount - 1
             let contentEnd = lineEnd > 0 && bytes[lineEnd - 1] == ASCII.carriageReturn ? lineEnd - 1 : lineEnd
             guard let words = InlineRequest.arguments(of: bytes.extracting(0..<contentEnd)) else { return nil }
-            var encoded: [UInt8] = []
-            if !words.isEmpty { CommandWriter.append(words, to: &encoded) }
+            let encoded: [UInt8] = words.isEmpty ? [] : CommandWriter.encode(words)
             kind = words.isEmpty ? .plain : KeptRequest.kind(of: encoded.span, kinds)
             argumentCount = words.count
             arguments = words

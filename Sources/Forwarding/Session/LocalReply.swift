@@ -20,11 +20,7 @@ public enum LocalReply {
     /// Returns Redis's error for a wrong number of arguments.
     public static func wrongCount(_ command: String) -> [UInt8] { Array("-ERR wrong number of arguments for '\(command)' command\r\n".utf8) }
 
-    static func bulk(_ bytes: [UInt8]) -> [UInt8] {
-        var output: [UInt8] = []
-        bytes.withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &output) }
-        return output
-    }
+    static func bulk(_ bytes: [UInt8]) -> [UInt8] { ReplyWriter.bytes(of: .bulkString(bytes), protocolVersion: 2) }
 
     /// Returns the reply to `CLIENT SETINFO LIB-NAME|LIB-VER text`. Source: https://redis.io/docs/latest/commands/client-setinfo/
     static func setInfo(attribute: [UInt8], text: [UInt8]) -> [UInt8] {

@@ -46,8 +46,7 @@ struct KeptBytes: ~Copyable {
         let available = min(available, count)
         let length = isAll ? available : withSpan { KeptRequest.firstLength(in: $0.extracting(0..<available)) }
         if adoptedStart == 0, length > 0, length == adopted.count {
-            defer { adopted = [] }
-            return adopted
+            return exchange(&adopted, with: [])
         }
         let request = withSpan { span in
             var copy: [UInt8] = []

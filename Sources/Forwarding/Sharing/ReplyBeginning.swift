@@ -8,8 +8,6 @@ public struct ReplyBeginning {
     /// The most that is held back.
     private static let bytesMax = 1024
 
-    public init() {}
-
     public var isEmpty: Bool { held.isEmpty }
 
     /// Holds `bytes` back if they are few enough. Returns whether it did.

@@ -9,8 +9,7 @@ public enum GreetingReply {
     ///   - clientID: the `id` that the client gets; nil for the server's.
     public static func make(_ facts: ReplyValue, protocolVersion: Int, clientID: Int64?, presentsCluster: Bool = false) -> [UInt8] {
         var pairs = facts.elements ?? []
-        var index = 0
-        while index + 1 < pairs.count {
+        for index in stride(from: 0, to: pairs.count - 1, by: 2) {
             switch pairs[index].text {
             case "proto": pairs[index + 1] = .integer(Int64(protocolVersion))
             case "id": if let clientID { pairs[index + 1] = .integer(clientID) }
@@ -19,10 +18,7 @@ public enum GreetingReply {
             case "modules": pairs[index + 1] = .array((pairs[index + 1].elements ?? []).map { $0.elements.map(ReplyValue.map) ?? $0 })
             default: break
             }
-            index += 2
         }
-        var output: [UInt8] = []
-        ReplyWriter.append(.map(pairs), protocolVersion: protocolVersion, to: &output)
-        return output
+        return ReplyWriter.bytes(of: .map(pairs), protocolVersion: protocolVersion)
     }
 }

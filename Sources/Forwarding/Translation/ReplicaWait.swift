@@ -81,8 +81,7 @@ public struct ReplicaWait {
             guard end != nil, !isInMessage else { continue }
             let whole = exchange(&reply, with: [])
             if exchange(&awaitsVersion, with: false) {
-                var reader = ReplyReader()
-                needsMarker = !Self.followsAnyCommand(ReplyValue(whole.span, reader: &reader).flatMap(ServerVersion.init))
+                needsMarker = !Self.followsAnyCommand(ReplyValue(whole.span).flatMap(ServerVersion.init))
                 continue
             }
             if exchange(&awaitsMarker, with: false) {
@@ -99,8 +98,7 @@ public struct ReplicaWait {
     }
 
     private func satisfies(_ answer: [UInt8]) -> Bool {
-        var reader = ReplyReader()
-        guard let value = ReplyValue(answer.span, reader: &reader), wanted.contains(where: { $0 > 0 }) else { return false }
+        guard let value = ReplyValue(answer.span), wanted.contains(where: { $0 > 0 }) else { return false }
         let counts = value.elements ?? [value]
         return counts.count == wanted.count && zip(counts, wanted).allSatisfy { if case .integer(let count) = $0 { count >= $1 } else { false } }
     }

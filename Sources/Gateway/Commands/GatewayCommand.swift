@@ -56,8 +56,7 @@ public struct GatewayCommand: Equatable {
 
     /// Adds arguments at the end.
     mutating func append(_ more: [[UInt8]]) {
-        var written: [UInt8] = []
-        CommandWriter.append(RequestArguments.all(of: arguments.span) + more, to: &written)
+        let written: [UInt8] = CommandWriter.encode(RequestArguments.all(of: arguments.span) + more)
         self = GatewayCommand(again: written, database: database, presentation)
     }
 

@@ -30,8 +30,7 @@ enum BearerToken {
     ) -> Result {
         let written: Span<UInt8> = bytes.extracting(place)
         guard head.authorization == nil, PercentDecoding.changes(written), rights(of: written, rules) == .none else { return body(written) }
-        var decoded: [UInt8] = []
-        PercentDecoding.append(written, plusIsSpace: false, to: &decoded)
+        var decoded: [UInt8] = PercentDecoding.bytes(of: written)
         if rights(of: decoded.span, rules) == .none { decoded = QueryText.decoded(written) }
         return body(decoded.span)
     }

@@ -66,11 +66,7 @@ public struct ClientAddress: Sendable {
 
     /// The addresses that a proxy has named, for the log; nil if the client has connected by itself.
     public var forwardedText: String? {
-        var texts: [String] = []
-        for source in [source] + others where source.isForwarded {
-            let text: String = source.ip?.description ?? "hidden"
-            if !texts.contains(text) { texts.append(text) }
-        }
+        let texts: [String] = ([source] + others).filter(\.isForwarded).map { $0.ip?.description ?? "hidden" }.distinct
         return texts.isEmpty ? nil : texts.joined(separator: ",")
     }
 

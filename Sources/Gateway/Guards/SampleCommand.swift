@@ -19,8 +19,7 @@ public struct SampleCommand: Sendable {
     /// Returns the command with `argument` in each place that it needs.
     func written(with argument: [UInt8], database: Int) -> GatewayCommand {
         let count: Int = max(abs(traits.arity), traits.firstKey + 1, 2) - words.count
-        var request: [UInt8] = []
-        CommandWriter.append(words + Array(repeating: argument, count: max(0, count)), to: &request)
+        let request: [UInt8] = CommandWriter.encode(words + Array(repeating: argument, count: max(0, count)))
         var command = GatewayCommand(again: request, database: database, ReplyPresentation())
         if name == "monitor" {
             command.kind = .monitoring
@@ -44,7 +43,9 @@ public struct SampleCommand: Sendable {
 
     /// `@admin`, and what empties or swaps whole databases.
     static let administration: [SampleCommand] = offered.filter(\.administers)
-    static let reads: [SampleCommand] = offered.filter { $0.traits.isReadOnly && !$0.administers && !$0.isScript && $0.isReading }
+    static let reads: [SampleCommand] = offered.filter {
+        $0.traits.isReadOnly && !$0.administers && !$0.isScript && $0.withWords(ReadingCommand.isNamed)
+    }
     static let writes: [SampleCommand] = offered.filter { $0.traits.flags.contains(.write) && !$0.administers && !$0.isScript }
     static let scripts: [SampleCommand] = ["eval", "evalsha", "fcall"].map(SampleCommand.init)
 
@@ -62,7 +63,6 @@ public struct SampleCommand: Sendable {
     }()
 
     private var isScript: Bool { withWords { name, _ in ScriptCommand.isNamed(name) } }
-    private var isReading: Bool { withWords(ReadingCommand.isNamed) }
     private var administers: Bool { ["flushall", "flushdb", "swapdb"].contains(name) || withWords(AdministrativeCommand.isNamed) }
 
     private func withWords(_ holds: (Span<UInt8>, Span<UInt8>) -> Bool) -> Bool {

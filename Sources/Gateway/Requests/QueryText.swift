@@ -2,11 +2,7 @@ import Bytes
 
 /// Decodes the values of query parameters. Client libraries percent-encode them and write a space as `+`.
 enum QueryText {
-    static func decoded(_ text: Span<UInt8>) -> [UInt8] {
-        var result: [UInt8] = []
-        PercentDecoding.append(text, plusIsSpace: true, to: &result)
-        return result
-    }
+    static func decoded(_ text: Span<UInt8>) -> [UInt8] { PercentDecoding.bytes(of: text, plusIsSpace: true) }
 
     /// Decodes a media type. Many contain a plus sign, as in `image/svg+xml`, so `+` means a space only where one is allowed,
     /// before a parameter.
@@ -18,9 +14,7 @@ enum QueryText {
                 byte == UInt8(ascii: "+") && (written.last == UInt8(ascii: ";") || written.last == ASCII.space || endsWithSemicolon(written))
             written.append(mayBeSpace ? ASCII.space : byte)
         }
-        var result: [UInt8] = []
-        PercentDecoding.append(written.span, plusIsSpace: false, to: &result)
-        return result.map { $0 < 0x80 ? $0 : UInt8(ascii: "_") }
+        return PercentDecoding.bytes(of: written.span).map { $0 < 0x80 ? $0 : UInt8(ascii: "_") }
     }
 
     /// Returns whether the text ends with an encoded semicolon.

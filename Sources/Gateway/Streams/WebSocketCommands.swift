@@ -75,8 +75,7 @@ public struct WebSocketCommands: Sendable {
 
     /// Returns the command that subscribes to `names`.
     public static func subscription(_ names: [[UInt8]], isPattern: Bool, database: Int) -> GatewayCommand {
-        var written: [UInt8] = []
-        CommandWriter.append([Array((isPattern ? "PSUBSCRIBE" : "SUBSCRIBE").utf8)] + names, to: &written)
+        let written: [UInt8] = CommandWriter.encode([Array((isPattern ? "PSUBSCRIBE" : "SUBSCRIBE").utf8)] + names)
         return GatewayCommand(again: written, database: database, ReplyPresentation())
     }
 

@@ -80,12 +80,8 @@ public enum UpstashCommand {
     private static func scan(_ arguments: [[UInt8]]) -> [[UInt8]]? {
         guard arguments.count <= scanArgumentsMax else { return nil }
         // Options come in pairs of name and value, so skip the values.
-        var index = 2
-        while index < arguments.count {
-            if ASCII.equalsIgnoringCase(arguments[index], "WITHTYPE") { break }
-            index += 2
-        }
-        guard index < arguments.count else { return nil }
+        let options = stride(from: 2, to: arguments.count, by: 2)
+        guard let index = options.first(where: { ASCII.equalsIgnoringCase(arguments[$0], "WITHTYPE") }) else { return nil }
         var rest = arguments.dropFirst()
         rest.remove(at: index)
         return ["EVAL", scanScript, "0"].map { Array($0.utf8) } + rest

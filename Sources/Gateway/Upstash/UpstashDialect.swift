@@ -174,9 +174,7 @@ struct UpstashDialect {
         if let arguments = UpstashCommand.translated(
             command.arguments.span, name: command.name, firstArgument: command.firstArgument, sha1: rules.sha1)
         {
-            var written: [UInt8] = []
-            CommandWriter.append(arguments, to: &written)
-            command = GatewayCommand(again: written, database: command.database, command.presentation, sender: command.sender)
+            command = GatewayCommand(again: CommandWriter.encode(arguments), database: command.database, command.presentation, sender: command.sender)
         }
         return .run
     }
@@ -235,9 +233,7 @@ struct UpstashDialect {
         guard arguments.count <= CommandPath.argumentCountMax else {
             return refuse(GatewayAnswer(status: 413, message: "the command has too many arguments"))
         }
-        var written: [UInt8] = []
-        CommandWriter.append(arguments, to: &written)
-        command = GatewayCommand(again: written, database: database, presentation)
+        command = GatewayCommand(again: CommandWriter.encode(arguments), database: database, presentation)
         if let subscription, subscription.isSubscribe, arguments.count > 1 {
             command.kind = .subscription(isPattern: subscription.isPattern)
             command.acceptsEvents = true
@@ -261,11 +257,7 @@ struct UpstashDialect {
         return plan
     }
 
-    private static func decoded(_ text: Span<UInt8>) -> [UInt8] {
-        var result: [UInt8] = []
-        PercentDecoding.append(text, plusIsSpace: false, to: &result)
-        return result
-    }
+    private static func decoded(_ text: Span<UInt8>) -> [UInt8] { PercentDecoding.bytes(of: text) }
 
     private func forEachPart(_ text: Span<UInt8>, from start: Int, _ separator: UInt8, _ body: (Span<UInt8>) -> Void) {
         var start = start

@@ -184,8 +184,7 @@ final class ChannelHub {
 
     /// Sends the messages taken so far to the listeners of their topic.
     private func handOut() {
-        guard let messages = run else { return }
-        run = nil
+        guard let messages = run.take() else { return }
         for id in table.listeners(to: messages.topic) {
             listeners[id]?.published(messages, by: self)
             // One read becomes a copy for each listener.

@@ -71,8 +71,6 @@ final class HTTP2Connection: StreamSocketDelegate {
 
     // MARK: Input
 
-    func streamOpened(_ socket: StreamSocket) {}
-
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         guard !hasLeft else { return }
         session.receive(bytes, now: context.loop.nowMilliseconds)
@@ -150,8 +148,7 @@ final class HTTP2Connection: StreamSocketDelegate {
     func facts(now: Int) -> ClientFacts? { origin?.facts(idleMilliseconds: 0, heldBytes: heldBytes) }
 
     private func closeStreams() {
-        let all = streams
-        streams = [:]
+        let all = exchange(&streams, with: [:])
         context.counters.http2Streams -= all.count
         for stream in all.values { stream.close() }
     }

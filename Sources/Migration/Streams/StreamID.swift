@@ -6,12 +6,9 @@ package struct StreamID: Hashable, Comparable, Sendable, CustomStringConvertible
 
     private let milliseconds: UInt64
     private let sequence: UInt64
+}
 
-    private init(milliseconds: UInt64, sequence: UInt64) {
-        self.milliseconds = milliseconds
-        self.sequence = sequence
-    }
-
+extension StreamID {
     package init?(_ reply: ReplyValue?) {
         guard let parts = reply?.text?.utf8.split(separator: UInt8(ascii: "-")), parts.count == 2,
             let milliseconds = UInt64(Substring(parts[0])), let sequence = UInt64(Substring(parts[1]))

@@ -33,8 +33,7 @@ package struct StreamPage {
     }
 
     package var entries: [Entry] {
-        var reader = ReplyReader()
-        return (ReplyValue(bytes.span, reader: &reader)?.items ?? []).compactMap { entry in
+        (ReplyValue(bytes.span)?.items ?? []).compactMap { entry in
             StreamID(entry.items.first).map { Entry(id: $0, fields: entry.items.last?.items.map(\.argument) ?? []) }
         }
     }

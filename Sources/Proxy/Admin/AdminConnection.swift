@@ -94,7 +94,6 @@ final class AdminConnection: StreamSocketDelegate {
 
     var isOpen: Bool { socket != nil }
 
-    func streamOpened(_ socket: StreamSocket) {}
     func streamDrained(_ socket: StreamSocket) { serve() }
 
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
@@ -311,8 +310,7 @@ final class AdminConnection: StreamSocketDelegate {
     /// Sends what is buffered, and closes the connection.
     func leave() {
         deadline = nil
-        guard let socket else { return }
-        self.socket = nil
+        guard let socket = socket.take() else { return }
         closing = socket
         socket.finish()
     }

@@ -48,11 +48,7 @@ final class AdminConsole {
     /// Runs a command, and passes the reply to `done` on the control loop.
     func answer(_ arguments: [[UInt8]], _ endpoint: AdminEndpoint, _ done: @escaping (Reply) -> Void) {
         let words = arguments.map { String(decoding: $0, as: UTF8.self) }
-        func say(_ value: ReplyValue) {
-            var bytes: [UInt8] = []
-            ReplyWriter.append(value, protocolVersion: 2, to: &bytes)
-            done(Reply(bytes: bytes))
-        }
+        func say(_ value: ReplyValue) { done(Reply(bytes: ReplyWriter.bytes(of: value, protocolVersion: 2))) }
         switch words.first?.uppercased() {
         case nil: done(Reply(bytes: []))
         case "PING": say(words.count > 1 ? .bulkString(arguments[1]) : .simpleString("PONG"))

@@ -196,9 +196,7 @@ final class AdminEndpoint {
         var parameters: [String: String] = [:]
         for part in query.split(separator: "&") {
             let name: Substring = part.prefix { $0 != "=" }
-            var decoded: [UInt8] = []
-            PercentDecoding.append(Array(part.dropFirst(name.count + 1).utf8).span, plusIsSpace: false, to: &decoded)
-            parameters[String(name)] = String(decoding: decoded, as: UTF8.self)
+            parameters[String(name)] = String(decoding: PercentDecoding.bytes(of: Array(part.dropFirst(name.count + 1).utf8).span), as: UTF8.self)
         }
         return parameters
     }

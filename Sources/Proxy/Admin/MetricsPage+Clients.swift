@@ -75,15 +75,3 @@ extension MetricsPage {
             counters.httpLatencies)
     }
 }
-
-extension PrometheusText {
-    /// Values of one metric, each with its labels.
-    fileprivate typealias Samples = [([(String, String)], Int)]
-
-    fileprivate mutating func add(_ name: String, _ kind: Kind, _ help: String, _ samples: Samples) {
-        metric(name, kind, help)
-        for (labels, value) in samples { sample(name, labels: labels, value) }
-    }
-
-    fileprivate mutating func add(_ name: String, _ kind: Kind, _ help: String, _ value: Int) { add(name, kind, help, [([], value)]) }
-}

@@ -6,10 +6,8 @@ extension MetricsPage {
     static func appendClusters(_ control: ControlPlane, _ counters: LoopCounters, to page: inout PrometheusText) {
         let clusters = control.pools.current.compactMap { pool in control.cluster(of: pool).map { (pool.name, $0) } }
         func each(_ name: String, _ kind: PrometheusText.Kind, _ help: String, _ value: (ClusterState.Shard) -> Int) {
-            page.metric(name, kind, help)
-            for (pool, cluster) in clusters {
-                for shard in cluster.shards { page.sample(name, labels: [("pool", pool), ("node", shard.address)], value(shard)) }
-            }
+            page.add(
+                name, kind, help, clusters.flatMap { pool, cluster in cluster.shards.map { ([("pool", pool), ("node", $0.address)], value($0)) } })
         }
         each("mastergate_cluster_slots", .gauge, "Slots of each master of a Redis Cluster.") { $0.slotCount }
         each("mastergate_cluster_epoch", .gauge, "Config epoch of each master of a Redis Cluster.") { $0.epoch }
@@ -27,7 +25,8 @@ extension MetricsPage {
                 }
             }
         }
-        page.metric("mastergate_cluster_slots_unserved", .gauge, "Slots without a master that answers.")
-        for (pool, cluster) in clusters { page.sample("mastergate_cluster_slots_unserved", labels: [("pool", pool)], cluster.unservedSlotCount) }
+        page.add(
+            "mastergate_cluster_slots_unserved", .gauge, "Slots without a master that answers.",
+            clusters.map { ([("pool", $0)], $1.unservedSlotCount) })
     }
 }

@@ -7,10 +7,9 @@ extension MetricsPage {
     static func appendFailovers(_ control: ControlPlane, to page: inout PrometheusText) {
         let pools = control.pools.current.compactMap { pool in pool.finder?.recorder.map { (pool.name, $0) } }
         func each(_ name: String, _ kind: PrometheusText.Kind, _ help: String, _ value: (FailoverRecorder) -> Int?) {
-            page.metric(name, kind, help)
-            for (pool, recorder) in pools { if let value = value(recorder) { page.sample(name, labels: [("name", pool)], value) } }
+            page.add(name, kind, help, pools.compactMap { pool, recorder in value(recorder).map { ([("name", pool)], $0) } })
         }
-        each("mastergate_master_changes_total", .counter, "Switches to another master.") { $0.switchCount }
+        each("mastergate_master_changes_total", .counter, "Switches to another master.") { $0.durations.count }
         each("mastergate_last_failover_timestamp_seconds", .gauge, "When the last switch to another master began.") {
             $0.lastBeganAtMilliseconds.map { $0 / 1000 }
         }
@@ -20,8 +19,7 @@ extension MetricsPage {
         page.histogram(
             "mastergate_failover_duration_seconds", "Time from the first sign of trouble to the adoption of the new master, for all masters.",
             durations)
-        page.metric("mastergate_ready", .gauge, "Whether /readyz reports that the process is ready.")
-        page.sample("mastergate_ready", Readiness.problem(control) == nil ? 1 : 0)
+        page.add("mastergate_ready", .gauge, "Whether /readyz reports that the process is ready.", Readiness.problem(control) == nil ? 1 : 0)
     }
 
     private static func appendLeads(_ pools: [(String, FailoverRecorder)], to page: inout PrometheusText) {
@@ -45,12 +43,9 @@ extension MetricsPage {
         let figures = ProcessFigures.now()
         page.metric("process_cpu_seconds_total", .counter, "Processor time, user and system.")
         page.sample("process_cpu_seconds_total", seconds: figures.cpuMicroseconds)
-        page.metric("process_resident_memory_bytes", .gauge, "Resident memory.")
-        page.sample("process_resident_memory_bytes", figures.residentBytes)
-        page.metric("process_open_fds", .gauge, "Open file descriptors.")
-        page.sample("process_open_fds", figures.openFiles)
-        page.metric("process_max_fds", .gauge, "Maximum number of open file descriptors.")
-        page.sample("process_max_fds", figures.openFilesMax)
+        page.add("process_resident_memory_bytes", .gauge, "Resident memory.", figures.residentBytes)
+        page.add("process_open_fds", .gauge, "Open file descriptors.", figures.openFiles)
+        page.add("process_max_fds", .gauge, "Maximum number of open file descriptors.", figures.openFilesMax)
         page.metric("process_start_time_seconds", .gauge, "When the process started, in seconds since 1970.")
         page.sample("process_start_time_seconds", seconds: control.startedAtMilliseconds * 1000)
     }

@@ -3,17 +3,12 @@ import Forwarding
 import Observability
 
 extension MetricsPage {
-    private typealias Samples = [([(String, String)], Int)]
-
     /// Adds the metrics about commands and links, by pool.
     ///
     /// - Parameter pools: the counters of each pool, with the labels that identify it.
     static func appendTraffic(_ pools: [(labels: [(String, String)], counters: PoolCounters)], to page: inout PrometheusText) {
-        func each(_ name: String, _ kind: PrometheusText.Kind, _ help: String, _ samples: (PoolCounters) -> Samples) {
-            page.metric(name, kind, help)
-            for pool in pools {
-                for (labels, value) in samples(pool.counters) { page.sample(name, labels: labels + pool.labels, value) }
-            }
+        func each(_ name: String, _ kind: PrometheusText.Kind, _ help: String, _ samples: (PoolCounters) -> PrometheusText.Samples) {
+            page.add(name, kind, help, pools.flatMap { pool in samples(pool.counters).map { ($0 + pool.labels, $1) } })
         }
         func one(_ name: String, _ kind: PrometheusText.Kind, _ help: String, _ value: (PoolCounters) -> Int) {
             each(name, kind, help) { [([], value($0))] }
@@ -69,5 +64,5 @@ extension MetricsPage {
             pools.map { ($0.labels, $0.counters.latencies) })
     }
 
-    private static func byClass(_ counts: [Int]) -> Samples { zip(CommandClass.allCases, counts).map { ([("class", "\($0)")], $1) } }
+    private static func byClass(_ counts: [Int]) -> PrometheusText.Samples { zip(CommandClass.allCases, counts).map { ([("class", "\($0)")], $1) } }
 }

@@ -6,8 +6,7 @@ extension MetricsPage {
     static func appendWrites(_ control: ControlPlane, to page: inout PrometheusText) {
         let pools = control.pools.current.filter(\.settings.routes.isEmpty)
         func each(_ name: String, _ kind: PrometheusText.Kind, _ help: String, _ value: (WatchedPool) -> Int?) {
-            page.metric(name, kind, help)
-            for pool in pools { if let value = value(pool) { page.sample(name, labels: [("name", pool.name)], value) } }
+            page.add(name, kind, help, pools.compactMap { pool in value(pool).map { ([("name", pool.name)], $0) } })
         }
         each("mastergate_write_losses_total", .counter, "Times that a master lacked writes which the former one had acknowledged.") {
             $0.context.losses.count

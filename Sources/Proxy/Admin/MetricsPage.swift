@@ -59,15 +59,8 @@ enum MetricsPage {
 
     private static func appendMasters(_ control: ControlPlane, to page: inout PrometheusText) {
         let topologies = control.topologies
-        func each(
-            _ name: String, _ kind: PrometheusText.Kind, _ help: String, _ samples: (Topology) -> [([(String, String)], Int)]
-        ) {
-            page.metric(name, kind, help)
-            for topology in topologies {
-                for (labels, value) in samples(topology) {
-                    page.sample(name, labels: [("name", topology.masterName)] + labels, value)
-                }
-            }
+        func each(_ name: String, _ kind: PrometheusText.Kind, _ help: String, _ samples: (Topology) -> PrometheusText.Samples) {
+            page.add(name, kind, help, topologies.flatMap { topology in samples(topology).map { ([("name", topology.masterName)] + $0, $1) } })
         }
         let clusters = Set(control.pools.current.filter { $0.finder?.cluster != nil }.map(\.name))
         each("mastergate_master_info", .gauge, "The adopted master, by address; none for a Redis Cluster.") { topology in

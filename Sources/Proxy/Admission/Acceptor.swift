@@ -154,11 +154,7 @@ final class Acceptor {
             metadata: ["clients": "\(total)", "clients_max": "\(clientsMax - (files.usedCount - total))"])
     }
 
-    private func clientCount(_ front: Front) -> Int {
-        var count = 0
-        for load in loads { count += load.clients[front] }
-        return count
-    }
+    private func clientCount(_ front: Front) -> Int { loads.reduce(0) { $0 + $1.clients[front] } }
 
     private var total: Int { loads.reduce(0) { $0 + $1.clients.total } }
 

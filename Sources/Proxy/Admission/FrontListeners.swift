@@ -22,7 +22,6 @@ struct FrontListeners {
     private let names: ListenerNames
     private let settings: Settings
     private let log: Logger
-    private let expectsProxyHeader: [Front: Bool]
 
     /// - Parameter inherited: listening sockets handed over by another process. Those that fit are used.
     /// - Throws: ``IOError`` with the address that could not be bound.
@@ -32,7 +31,6 @@ struct FrontListeners {
         self.log = log
         let listen = settings.listen
         let http = settings.http
-        expectsProxyHeader = [.resp: listen.expectsProxyHeader, .http: http.expectsProxyHeader]
         try bind(.resp, listen.effectiveAddresses, listen.unixMode, isSecure: false, &inherited)
         try bind(.resp, listen.effectiveTLSAddresses, 0, isSecure: true, &inherited)
         try bind(.http, http.effectiveAddresses, http.unixMode, isSecure: false, &inherited)
@@ -48,7 +46,7 @@ struct FrontListeners {
                 all.append(
                     FrontListener(
                         socket: socket, front: front, service: names.index(of: listen.masterName), isSecure: isSecure,
-                        expectsProxyHeader: expectsProxyHeader[front] ?? false))
+                        expectsProxyHeader: front == .resp ? settings.listen.expectsProxyHeader : settings.http.expectsProxyHeader))
                 log.notice(
                     "listening",
                     metadata: [

@@ -26,9 +26,6 @@ final class SentinelFrontConnection: StreamSocketDelegate {
 
     var isSubscribed: Bool { answers.isSubscribed }
 
-    func streamOpened(_ socket: StreamSocket) {}
-    func streamDrained(_ socket: StreamSocket) {}
-
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) {
         input.append(bytes)
         while let socket = self.socket, !input.isEmpty {
@@ -61,8 +58,7 @@ final class SentinelFrontConnection: StreamSocketDelegate {
 
     /// Sends what is buffered, and closes the connection.
     func leave() {
-        guard let socket else { return }
-        self.socket = nil
+        guard let socket = socket.take() else { return }
         closing = socket
         socket.finish()
     }

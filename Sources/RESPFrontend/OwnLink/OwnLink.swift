@@ -199,7 +199,7 @@ final class OwnLink: UpstreamLinkOwner {
         outdateCopies()
         client.pool.timeScripts(bytes, completing: 1, for: client.owner)
         client.slowPath?.pops.ownReplyBegan(bytes, at: pool, now: context.loop.nowMilliseconds)
-        let reader = OwnReplyReader(self, link, to: socket)
+        let reader = OwnReplyReader(own: self, link: link, socket: socket)
         reader.noteIfLate(since: exchange(&receivedAt, with: context.loop.nowMilliseconds))
         if let restoring = replies.restoration {
             return StateRestorer(client: client).read(bytes, restoring, on: self)
@@ -327,7 +327,7 @@ final class OwnLink: UpstreamLinkOwner {
 
     private func leavesIfOutdated() -> Bool {
         guard isOutdated, let link else { return false }
-        return OwnLinkLoss(self, link).leavesForReload()
+        return OwnLinkLoss(own: self, link: link).leavesForReload()
     }
 
     /// Closes a link that has lingered for long enough, and lets redirected invalidations follow their client to another link.
@@ -353,12 +353,12 @@ final class OwnLink: UpstreamLinkOwner {
 
     // MARK: The end
 
-    func linkClosed(_ link: UpstreamLink, reason: LinkEnd) { OwnLinkLoss(self, link).closed(reason) }
+    func linkClosed(_ link: UpstreamLink, reason: LinkEnd) { OwnLinkLoss(own: self, link: link).closed(reason) }
 
     /// Gives the link up as if it were lost, so that the requests in flight are judged.
     func giveUp() {
         guard let link, link.isReady, client.session.isPinned else { return drop() }
-        OwnLinkLoss(self, link).cut()
+        OwnLinkLoss(own: self, link: link).cut()
     }
 
     /// Gives up a link on which the client awaits nothing any longer. Accepted requests are still sent.

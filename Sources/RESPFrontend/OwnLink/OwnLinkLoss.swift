@@ -3,15 +3,10 @@ import Upstream
 
 /// Lets a client go on after its own link has ended, or disconnects it if that would hide a loss.
 struct OwnLinkLoss {
-    private let own: OwnLink
-    private let link: UpstreamLink
+    let own: OwnLink
+    let link: UpstreamLink
     private var client: RESPConnection { own.client }
     private var pool: UpstreamPool { own.pool }
-
-    init(_ own: OwnLink, _ link: UpstreamLink) {
-        self.own = own
-        self.link = link
-    }
 
     // MARK: The proxy ends the link
 

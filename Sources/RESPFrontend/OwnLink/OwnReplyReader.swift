@@ -16,20 +16,14 @@ struct OwnReplyReader {
         case closes(CloseReason)
     }
 
-    private let own: OwnLink
-    private let link: UpstreamLink
-    private let socket: StreamSocket
+    let own: OwnLink
+    let link: UpstreamLink
+    let socket: StreamSocket
     private var client: RESPConnection { own.client }
     private var replies: OwnLinkReplies { own.replies }
     private var pool: UpstreamPool { own.pool }
     private var context: LoopContext { pool.context }
     private var isEndless: Bool { client.session.pin?.isEndless ?? false }
-
-    init(_ own: OwnLink, _ link: UpstreamLink, to socket: StreamSocket) {
-        self.own = own
-        self.link = link
-        self.socket = socket
-    }
 
     /// Returns false if the link is lost or the client is closed, so that nothing is left to do.
     func read(_ bytes: UnsafeRawBufferPointer) -> Bool {
@@ -55,7 +49,7 @@ struct OwnReplyReader {
                 }
                 end = replacedEnd
             case .disowned(let isFenced):
-                OwnLinkLoss(own, link).disowned(isFenced: isFenced)
+                OwnLinkLoss(own: own, link: link).disowned(isFenced: isFenced)
                 return false
             case .closes(let reason):
                 client.close(reason)
@@ -209,8 +203,7 @@ struct OwnReplyReader {
         guard effect.change != nil else { return nil }
         let knowsLinkID = client.session.keepsLink && !client.knowsNumber
         let presentsCluster = context.settings.listen.presentsCluster
-        var reader = ReplyReader()
-        guard !knowsLinkID || presentsCluster, let facts = ReplyValue(reply, reader: &reader), let words = facts.elements,
+        guard !knowsLinkID || presentsCluster, let facts = ReplyValue(reply), let words = facts.elements,
             words.contains(where: { $0.text == "proto" })
         else { return nil }
         client.knowsNumber = !knowsLinkID

@@ -80,9 +80,7 @@ extension Settings {
         one.masterName == other.masterName && one.endpoint.port == other.endpoint.port
             && [one, other].allSatisfy { $0.endpoint.address?.isLoopback == true }
     }
-}
 
-extension Settings {
     /// Whether any client must log in to Mastergate.
     package var asksForLogin: Bool {
         let hasPassword: Bool = listen.credentials != nil || http.anyCredentials != nil || services.contains { $0.credentials != nil }

@@ -82,20 +82,15 @@ package enum Exposure: Hashable, Sendable {
     /// allowed, so does every other address without protection of its own. Hosts are then addresses, or empty for every
     /// interface.
     func effective(_ addresses: [ListenAddress], guarded: GuardedListeners = GuardedListeners()) -> [ListenAddress] {
-        var result: [ListenAddress] = []
-        for address in addresses {
-            if address.endpoint.unixPath != nil {
-                if !result.contains(address) { result.append(address) }
-                continue
-            }
+        addresses.flatMap { address -> [ListenAddress] in
+            guard address.endpoint.unixPath == nil else { return [address] }
             let isLoopback = address.endpoint.address?.isLoopback == true
             let isMoved = address.endpoint.host == "localhost" || (self != .asConfigured && !isLoopback && !guarded.contains(address))
-            for host in isMoved ? ["127.0.0.1", "::1"] : [address.endpoint.host] {
+            return (isMoved ? ["127.0.0.1", "::1"] : [address.endpoint.host]).map { host in
                 var bound = address
                 bound.endpoint.host = host
-                if !result.contains(bound) { result.append(bound) }
+                return bound
             }
-        }
-        return result
+        }.distinct
     }
 }

@@ -19,9 +19,7 @@ extension SettingKey {
 /// Finds the guards that are lost before they become settings: empty ones, and those that a stronger source replaces.
 struct GuardEntries {
     /// Weakest source first.
-    private let all: [SettingEntry]
-
-    init(_ entries: [SettingEntry]) { all = entries }
+    let all: [SettingEntry]
 
     /// Returns whether `entry` counts as not given. That is how an unset variable arrives, which must not erase the secret of a file.
     static func isMissingSecret(_ entry: SettingEntry) -> Bool { entry.key.holdsSecrets && entry.isEmpty && !entry.source.isFile }

@@ -2,14 +2,9 @@ import Access
 
 /// Finds the guards that other settings undo.
 struct GuardValidation {
-    private let settings: Settings
-    private let resolved: ResolvedSettings
+    let settings: Settings
+    let resolved: ResolvedSettings
     private var gateway: Settings.Gateway { settings.http.gateway }
-
-    init(_ settings: Settings, _ resolved: ResolvedSettings) {
-        self.settings = settings
-        self.resolved = resolved
-    }
 
     var remarks: [SettingsError] { unknownGaps + rulePasswords + unnamedBalancers }
 

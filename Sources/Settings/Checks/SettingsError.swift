@@ -8,7 +8,7 @@ package struct SettingsError: Error, Hashable, Sendable, CustomStringConvertible
     package let message: String
     /// The known name most similar to an unknown one.
     package let suggestion: String?
-    private(set) var kind: Kind = .mistake
+    let kind: Kind
 
     enum Kind {
         /// The settings cannot be read.
@@ -24,32 +24,25 @@ package struct SettingsError: Error, Hashable, Sendable, CustomStringConvertible
     /// Whether the settings can be used all the same.
     package var isWarning: Bool { kind == .warning }
 
-    package init(_ source: SettingSource, key: String, _ message: String, suggestion: String? = nil) {
+    init(_ source: SettingSource, key: String, _ message: String, suggestion: String? = nil, kind: Kind = .mistake) {
         self.source = source
         self.key = key
         self.message = message
         self.suggestion = suggestion
+        self.kind = kind
     }
 
     /// Returns a remark about input that is valid, but probably not meant.
     package static func warning(_ source: SettingSource, key: String, _ message: String, suggestion: String? = nil) -> Self {
-        var warning = Self(source, key: key, message, suggestion: suggestion)
-        warning.kind = .warning
-        return warning
+        Self(source, key: key, message, suggestion: suggestion, kind: .warning)
     }
 
     /// Returns the refusal of valid settings that may admit more than was meant.
-    package static func refusal(_ source: SettingSource, key: String, _ message: String) -> Self {
-        var refusal = Self(source, key: key, message)
-        refusal.kind = .refusal
-        return refusal
-    }
+    package static func refusal(_ source: SettingSource, key: String, _ message: String) -> Self { Self(source, key: key, message, kind: .refusal) }
 
     /// Returns a refusal that the operator can accept, if `key` is one of ``SettingKey/acceptableGaps``.
     package static func gap(_ source: SettingSource, key: String, _ message: String) -> Self {
-        var gap = Self(source, key: key, message)
-        gap.kind = SettingKey.acceptableGaps.contains(key) ? .gap : .refusal
-        return gap
+        Self(source, key: key, message, kind: SettingKey.acceptableGaps.contains(key) ? .gap : .refusal)
     }
 
     package var description: String {

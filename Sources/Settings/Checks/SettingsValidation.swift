@@ -26,7 +26,7 @@ struct SettingsValidation {
         checkListeners()
         checkBasePath()
         checkForwardedAllowlist()
-        errors += GuardValidation(settings, resolved).remarks
+        errors += GuardValidation(settings: settings, resolved: resolved).remarks
     }
 
     private mutating func add(_ key: SettingKey, _ message: String) { add(key, message, in: resolved) }

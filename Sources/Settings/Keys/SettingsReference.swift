@@ -40,9 +40,5 @@ package enum SettingsReference {
         return lines.joined(separator: "\n") + "\n"
     }
 
-    private static func cell(_ text: String) -> String {
-        var cell = ""
-        for character in text { cell += character == "|" ? "\\|" : String(character) }
-        return cell
-    }
+    private static func cell(_ text: String) -> String { text.map { $0 == "|" ? "\\|" : String($0) }.joined() }
 }

@@ -36,14 +36,14 @@ package struct ResolvedSettings: Sendable {
             common[key.path] = SettingEntry(key, text: key.defaultText, .standard).value(&errors).map { Entry(value: $0, source: .standard) }
         }
         let entries: [SettingEntry] = input.entries(&errors)
-        isPrinted = GuardEntries(entries).isPrinted
+        isPrinted = GuardEntries(all: entries).isPrinted
         for entry in entries {
             guard let value = entry.value(&errors) else { continue }
             if scoped[entry.key.path] == nil { note(entry.key) }
             self[entryOf: entry.key] = Entry(value: value, source: entry.source)
         }
         for entry in entries where entry.source == source(of: entry.key) {
-            errors += Misreadings(of: entry, isOfWebdis: entry.source.isFile(named: input.webdisFile)).remarks
+            errors += Misreadings(entry: entry, isOfWebdis: entry.source.isFile(named: input.webdisFile)).remarks
         }
         inheritSharedTLS()
         documentedServices = input.documents.serviceNames

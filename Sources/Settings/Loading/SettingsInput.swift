@@ -60,7 +60,7 @@ package struct SettingsInput {
         }
         entries += EnvironmentSettings.entries(environment, &errors)
         entries += flagEntries(&errors)
-        errors += GuardEntries(entries).remarks
+        errors += GuardEntries(all: entries).remarks
         let stronger = AddressURLs.expanded(entries[webdisCount...].filter { !GuardEntries.isMissingSecret($0) }, &errors)
         let superseded = Self.webdisKeys(supersededBy: stronger).map(\.path)
         entries = entries[..<webdisCount].filter { !superseded.contains($0.key.path) } + stronger

@@ -4,15 +4,10 @@ import Bytes
 ///
 /// Each warning says how the value was read, and how to write what was probably meant. ``SecretCheck`` does the same for secrets.
 struct Misreadings {
-    private let entry: SettingEntry
+    let entry: SettingEntry
     /// A file of Webdis cannot give a size a unit.
-    private let isOfWebdis: Bool
+    let isOfWebdis: Bool
     private var key: SettingKey { entry.key }
-
-    init(of entry: SettingEntry, isOfWebdis: Bool) {
-        self.entry = entry
-        self.isOfWebdis = isOfWebdis
-    }
 
     var remarks: [SettingsError] {
         let ofItems: [SettingsError] = entry.items.compactMap { item in doubt(about: item.text).map { .warning(item.source, key: key.path, $0) } }

@@ -101,9 +101,5 @@ struct RedisURL {
 
     private static func decoded(_ text: Substring) -> String { String(decoding: bytes(text), as: UTF8.self) }
 
-    private static func bytes(_ text: Substring) -> [UInt8] {
-        var result: [UInt8] = []
-        PercentDecoding.append(Array(text.utf8).span, plusIsSpace: false, to: &result)
-        return result
-    }
+    private static func bytes(_ text: Substring) -> [UInt8] { PercentDecoding.bytes(of: Array(text.utf8).span) }
 }

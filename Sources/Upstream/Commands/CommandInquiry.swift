@@ -103,9 +103,8 @@ final class CommandInquiry: FrontConnection, MasterWaiter {
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         if reply.count < Self.replyBytesMax { reply.append(contentsOf: bytes) }
         guard count > 0 else { return }
-        var reader = ReplyReader()
         let whole = exchange(&reply, with: [])
-        answered(ReplyValue(whole.span, reader: &reader, depthMax: 16), about: exchange(&asked, with: []))
+        answered(ReplyValue(whole.span, depthMax: 16), about: exchange(&asked, with: []))
         pool.waiters.wakeLater()
     }
 

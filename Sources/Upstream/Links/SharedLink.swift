@@ -80,7 +80,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         self.state = state
         self.role = role
         confirmsWrites = pool.settings.confirmsWrites
-        separatesRefusals = pool.settings.confirmsWrites && pool.settings.isDirect || pool.isCutOff
+        separatesRefusals = pool.settings.confirmsWrites && pool.settings.failover.isDirect || pool.isCutOff
         isForNewcomers = role.group?.isForNewcomers ?? false
         hasScripts = role.use?.isRerun ?? false
         context = pool.context

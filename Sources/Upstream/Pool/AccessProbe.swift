@@ -99,8 +99,7 @@ final class AccessProbe: UpstreamLinkOwner {
         replies.append(bytes)
         do {
             guard let answer = try replies.next() else { return }
-            guard let askedAt else { return link.abandon("bytes that nobody asked for") }
-            self.askedAt = nil
+            guard let askedAt = askedAt.take() else { return link.abandon("bytes that nobody asked for") }
             pool.roundTrip.replyArrived(afterMicroseconds: (pool.loop.nowMilliseconds - askedAt + 1) * 1000)
             link.idleSince = pool.loop.nowMilliseconds
             switch answer {

@@ -48,8 +48,7 @@ final class PreparedConnections: StreamSocketDelegate {
 
     func close() {
         deadline = nil
-        let left = sockets
-        sockets = []
+        let left = exchange(&sockets, with: [])
         for socket in left { socket.close() }
     }
 
@@ -64,10 +63,8 @@ final class PreparedConnections: StreamSocketDelegate {
         connect()
     }
 
-    func streamOpened(_ socket: StreamSocket) {}
     // A server says nothing before it is asked, unless it refuses the connection.
     func stream(_ socket: StreamSocket, received bytes: UnsafeRawBufferPointer) { ended(socket) }
     func streamReachedEnd(_ socket: StreamSocket) { ended(socket) }
-    func streamDrained(_ socket: StreamSocket) {}
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) { ended(socket) }
 }

@@ -68,8 +68,7 @@ final class Unblocking: UpstreamLinkOwner {
         deadline = nil
         messenger?.discard()
         messenger = nil
-        let left = links
-        links = []
+        let left = exchange(&links, with: [])
         for link in left where !link.isGone { link.fence() }
     }
 

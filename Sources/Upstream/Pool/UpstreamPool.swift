@@ -164,7 +164,7 @@ public final class UpstreamPool {
     /// What becomes of requests that have lost their link, or find none.
     public var recovery: RecoveryPolicy {
         RecoveryPolicy(
-            keepsClients: settings.keepsClients, isDirect: settings.isDirect, closesBlocked: settings.closesBlocked,
+            keepsClients: settings.keepsClients, isDirect: settings.failover.isDirect, closesBlocked: settings.closesBlocked,
             holdMilliseconds: requestHoldMilliseconds, slowServerMilliseconds: pace.slowServerMilliseconds,
             isOutOfFiles: isOutOfFiles)
     }

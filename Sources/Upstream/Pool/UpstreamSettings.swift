@@ -25,8 +25,6 @@ public struct UpstreamSettings: Sendable {
     public internal(set) var isConfirmedAfterSleep: Bool
     /// Whether a client with a blocking command is disconnected when its link is lost.
     public internal(set) var closesBlocked: Bool
-    /// `failover.connections: direct`.
-    public var isDirect: Bool { failover.isDirect }
     public var nestingDepthMax: Int
     /// Links for the subscriptions of HTTP and WebSocket clients.
     public var subscriptionLinks: Int

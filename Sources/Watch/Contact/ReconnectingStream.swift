@@ -162,9 +162,7 @@ final class ReconnectingStream: StreamSocketDelegate {
 
     /// Closes the connection without a report. The stream is idle until ``connect()``.
     func disconnect() {
-        let former = state
-        state = .idle
-        switch former {
+        switch exchange(&state, with: .idle) {
         case .connecting(let dialer): dialer.cancel()
         case .open(let socket): socket.close()
         case .idle, .resolving, .pausing: break
@@ -205,7 +203,6 @@ final class ReconnectingStream: StreamSocketDelegate {
         if isCurrent(socket) { fail(ServerFailure(.closed, "closed by the \(peer)", isOrderly: true)) }
     }
 
-    func streamDrained(_ socket: StreamSocket) {}
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) {
         guard isCurrent(socket) else { return }
         switch reason {

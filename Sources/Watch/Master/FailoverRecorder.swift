@@ -21,8 +21,6 @@ package final class FailoverRecorder {
     package private(set) var durations = DurationCounts()
     /// When the last switch began, in milliseconds since 1970.
     package private(set) var lastBeganAtMilliseconds: Int?
-    /// Number of switches to another master since the start, without the first adoption.
-    package var switchCount: Int { durations.count }
 
     /// With `failover.leader: mastergate`, the switches that this instance has led, and the others by the reason.
     package private(set) var ledCount = 0

@@ -50,8 +50,6 @@ final class SentinelConnection {
     /// Whether the ACL has refused the last subscription.
     private(set) var isSubscriptionForbidden = false
     private(set) var lastEvent: String?
-    /// When the last event arrived, in milliseconds since 1970.
-    private(set) var lastEventAt = 0
     /// The names of masters that it does not monitor.
     private(set) var unmonitored: Set<String> = []
     /// The names of the masters that it monitors; asked only if one is missing.
@@ -192,8 +190,7 @@ final class SentinelConnection {
     private func fitnessChecked(_ isFit: Bool) { for done in exchange(&fitnessWaiters, with: []) { done(isFit) } }
 
     private func failoverEnded(_ refusal: ServerFailure?) {
-        let done = failoverAnswered
-        failoverAnswered = nil
+        let done = failoverAnswered.take()
         done?(refusal)
     }
 
@@ -215,7 +212,7 @@ final class SentinelConnection {
         let now = context.loop.nowMilliseconds
         guard event.masterName.map(context.settings.sentinel.masterNames.contains) ?? true else { return }
         guard eventPace.takes(now: now) else { return events.dropped() }
-        (lastEvent, lastEventAt) = ("\(event.name) \(event.details)", MonotonicClock.wallMilliseconds())
+        lastEvent = "\(event.name) \(event.details)"
         events.received(event, now: now)
         delegate.sentinel(self, announced: event)
     }

@@ -112,7 +112,6 @@ final class SentinelWatcher: SentinelConnectionDelegate {
             var state = Topology.SentinelState(
                 id: connection.id, endpoint: address(of: connection), isAnswering: connection.isAnswering, isSubscribed: connection.isSubscribed,
                 claim: connection.claims[masterName], lastEvent: connection.lastEvent)
-            state.lastEventAtMilliseconds = connection.lastEventAt
             state.isRefusing = fault(of: connection)?.isRefusal == true
             return state
         }

@@ -37,7 +37,6 @@ struct FailoverWatch {
         "+sdown", "+odown", "+new-epoch", "+elected-leader", "+selected-slave", "+promoted-slave", "+switch-master",
     ]
 
-    private let cluster: LocalCluster
     private let respPort: UInt16
     private let sentinels: [(name: String, client: RESPClient)]
     private var writer: RESPClient?
@@ -56,7 +55,6 @@ struct FailoverWatch {
     private(set) var outageMilliseconds = 0
 
     init(_ cluster: LocalCluster, respPort: UInt16) throws {
-        self.cluster = cluster
         self.respPort = respPort
         sentinels = try cluster.sentinels.map { node in
             let client = try cluster.sentinelClient(node)
