@@ -1,4 +1,3 @@
-import Bytes
 import RESP
 import Routing
 
@@ -11,9 +10,6 @@ struct CommandSplit {
         /// The whole command, and the number of arguments that belong to each key.
         fileprivate let whole: [[UInt8]]
         fileprivate let step: Int
-
-        /// The arguments for the part: the command's name, and each of its keys with what belongs to it.
-        var arguments: [[UInt8]] { [whole[0]] + keyPlaces.flatMap { whole[($0 * step + 1)...].prefix(step) } }
 
         var request: [UInt8] {
             var output: [UInt8] = []

@@ -1,7 +1,6 @@
 import Access
 import Bytes
 import RESP
-import Rendering
 
 /// A command from an HTTP request, and how its reply is presented.
 public struct GatewayCommand: Equatable {
@@ -57,8 +56,7 @@ public struct GatewayCommand: Equatable {
 
     /// Adds arguments at the end.
     mutating func append(_ more: [[UInt8]]) {
-        var written: [UInt8] = []
-        CommandWriter.append(RequestArguments.all(of: arguments.span) + more, to: &written)
+        let written: [UInt8] = CommandWriter.encode(RequestArguments.all(of: arguments.span) + more)
         self = GatewayCommand(again: written, database: database, presentation)
     }
 

@@ -63,7 +63,7 @@ package struct SettingsInput {
         entries += flagEntries(&flagErrors)
         EnvironmentSettings.checkNames(in: environment, beside: entries, &errors)
         errors += flagErrors
-        errors += GuardEntries(entries).remarks
+        errors += GuardEntries(all: entries).remarks
         let stronger = AddressURLs.expanded(entries[webdisCount...].filter { !GuardEntries.isMissingSecret($0) }, &errors)
         let superseded = Self.webdisKeys(supersededBy: stronger).map(\.path)
         entries = entries[..<webdisCount].filter { !superseded.contains($0.key.path) } + stronger

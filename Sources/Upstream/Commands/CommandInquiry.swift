@@ -1,5 +1,4 @@
 import Forwarding
-import Observability
 import RESP
 
 /// Asks the master of one pool about commands by `COMMAND INFO`, over the shared link. One question is under way at a time, for all names
@@ -104,9 +103,8 @@ final class CommandInquiry: FrontConnection, MasterWaiter {
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
         if reply.count < Self.replyBytesMax { reply.append(contentsOf: bytes) }
         guard count > 0 else { return }
-        var reader = ReplyReader()
         let whole = exchange(&reply, with: [])
-        answered(ReplyValue(whole.span, reader: &reader, depthMax: 16), about: exchange(&asked, with: []))
+        answered(ReplyValue(whole.span, depthMax: 16), about: exchange(&asked, with: []))
         pool.waiters.wakeLater()
     }
 

@@ -1,5 +1,4 @@
 import EventLoop
-import Forwarding
 import RESP
 
 /// Ends clients' blocking commands, such as BLPOP, at a server that is no longer the master, or on links that a reload replaces.
@@ -69,8 +68,7 @@ final class Unblocking: UpstreamLinkOwner {
         deadline = nil
         messenger?.discard()
         messenger = nil
-        let left = links
-        links = []
+        let left = exchange(&links, with: [])
         for link in left where !link.isGone { link.fence() }
     }
 
