@@ -1,5 +1,6 @@
 import Bytes
 import HTTP1
+import RESP
 import Rendering
 
 /// What to do with a request.
