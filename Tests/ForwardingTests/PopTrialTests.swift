@@ -14,7 +14,7 @@ import Testing
         }
         #expect(trial("brpop a b 0") == OwnCommand.encode("MULTI") + encoded("brpop a b 0.002") + OwnCommand.encode("EXEC"))
         for line in [
-            "BLMOVE a b LEFT RIGHT 1", "XREADGROUP GROUP g c BLOCK 1 noack STREAMS s >",
+            "XREADGROUP GROUP g c BLOCK 1 noack STREAMS s >",
             "BZPOPMIN a 1", "BRPOP a 1e400", "BRPOP a .", "XREADGROUP GROUP g c BLOCK 01 STREAMS s >", "XREADGROUP GROUP g c BLOCK 1.5 STREAMS s >",
         ] {
             #expect(trial(line) == nil, "\(line)")

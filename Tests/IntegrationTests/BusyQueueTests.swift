@@ -37,7 +37,8 @@ extension RealServers {
             "a pop on the shared link is answered as a direct one",
             arguments: ["2", "3"],
             [
-                ["LPUSH jobs x", "BLPOP urgent jobs 1.5"], ["LPUSH jobs x", "BRPOP jobs 0"],
+                ["LPUSH jobs x", "BLPOP urgent jobs 1.5"], ["LPUSH jobs x", "BRPOPLPUSH jobs taken 0"],
+                ["LPUSH jobs x", "BLMOVE jobs taken LEFT RIGHT 1"],
                 ["XADD stream * a b", "XREADGROUP GROUP block c COUNT 1 BLOCK 0 STREAMS stream >"],
             ])
         func asDirect(version: String, lines: [String]) throws {
@@ -111,22 +112,28 @@ extension RealServers {
             #expect(try first.reply() == .array([.bulk("urgent"), .bulk("x")]))
         }
 
-        @Test("workers that leave in a pause take no job", arguments: ["WRITE", "ALL"]) func leavingInPause(mode: String) throws {
+        @Test(
+            "workers that leave in a pause take no job", arguments: ["WRITE", "ALL"],
+            [pop.joined(separator: " "), "BRPOPLPUSH jobs taken 0", "BLMOVE jobs taken LEFT RIGHT 0"])
+        func leavingInPause(mode: String, line: String) throws {
+            let pop = line.split(separator: " ").map(String.init)
             let redis = try RedisServer()
             let proxy = try redis.mastergate(Self.oneLink)
             let (leaving, staying, direct) = ([try proxy.resp(), try proxy.resp()], try proxy.resp(), try redis.client())
-            for worker in leaving { try warm(worker, direct) }
+            for worker in leaving { try warm(worker, direct, pop: pop) }
+            try direct.command("DEL", "taken")
             try staying.command("SET", "key", "1")
             try direct.command("RPUSH", "jobs", "a", "b", "c")
             try direct.command("CLIENT", "PAUSE", "1500", mode)
             try staying.send("INCR", "key")
             for worker in leaving {
-                try worker.send(Self.pop.map { Array($0.utf8) })
+                try worker.send(pop.map { Array($0.utf8) })
                 worker.stream.shutdownWriting()
             }
             for worker in leaving { #expect((try? worker.reply())?.elements == nil) }
             #expect(try staying.reply() == .integer(2))
             try Patience.wait("the jobs") { try direct.command("LRANGE", "jobs", "0", "-1") == .array([.bulk("a"), .bulk("b"), .bulk("c")]) }
+            #expect(try direct.command("EXISTS", "taken") == .integer(0))
         }
 
         @Test("a user who could not put a job back never pops on the shared link") func withoutPush() throws {

@@ -20,7 +20,7 @@ public enum PopTrial {
     }
 
     /// A job that these take for a client that has left can be put back, or stays pending at the server.
-    private static let names: [StaticString] = ["BRPOP", "BLPOP", "XREADGROUP"]
+    private static let names: [StaticString] = ["BRPOP", "BLPOP", "BRPOPLPUSH", "BLMOVE", "XREADGROUP"]
     private static let bytesMax: Int = 4 << 10
     private static let timeoutDigitsMax: Int = 12
     /// Spelled as ``OwnCommand`` does.
@@ -33,7 +33,7 @@ public enum PopTrial {
     public static func append(_ request: Span<UInt8>, to output: inout [UInt8]) -> Bool {
         guard request.count <= bytesMax, let frame = RequestScanner.wholeRequest(request, limits: .checkedBefore),
             names.contains(where: { ASCII.equalsIgnoringCase(request.extracting(frame.name), $0) }),
-            listEnd(of: request, frame) != nil || !CommandKind.hasArgument(request, "NOACK"),
+            !ASCII.equalsIgnoringCase(request.extracting(frame.name), "XREADGROUP") || !CommandKind.hasArgument(request, "NOACK"),
             let timeout = BlockingRequest.timeout(in: request), isSurelyValid(request.extracting(timeout.text), isInSeconds: timeout.isInSeconds)
         else { return false }
         output.append(opening)
@@ -45,12 +45,9 @@ public enum PopTrial {
         return true
     }
 
-    /// Returns where a pop takes its job; nil if it reads a stream.
+    /// Returns where a pop takes its job; nil if the server keeps the job, in another list or as pending.
     public static func listEnd(of pop: Span<UInt8>) -> ListEnd? {
-        RequestScanner.wholeRequest(pop, limits: .checkedBefore).flatMap { listEnd(of: pop, $0) }
-    }
-
-    private static func listEnd(of pop: Span<UInt8>, _ frame: RequestFrame) -> ListEnd? {
+        guard let frame = RequestScanner.wholeRequest(pop, limits: .checkedBefore) else { return nil }
         let name: Span<UInt8> = pop.extracting(frame.name)
         return ASCII.equalsIgnoringCase(name, "BLPOP") ? .left : ASCII.equalsIgnoringCase(name, "BRPOP") ? .right : nil
     }
@@ -94,11 +91,21 @@ public enum PopTrial {
         }
     }
 
-    /// Returns the command that puts a job back where `pop` has taken it; nil if there is none, or if the server keeps it as pending.
+    /// Returns the commands of a transaction that puts a job back where `pop` has taken it; nil if there is none, or if it stays pending.
     ///
     /// - Parameter replies: all replies to the trial.
-    public static func undoing(_ pop: [UInt8], after replies: [UInt8]) -> [UInt8]? {
-        guard let end = listEnd(of: pop.span), case .taken(let place) = outcome(of: replies.span) else { return nil }
-        return OwnCommand.encode(end.push, RequestArguments.all(of: replies.span.extracting(place)))
+    public static func undoing(_ pop: [UInt8], after replies: [UInt8]) -> [[UInt8]]? {
+        guard case .taken(let place) = outcome(of: replies.span) else { return nil }
+        let reply: Span<UInt8> = replies.span.extracting(place)
+        if let end = listEnd(of: pop.span) { return inTransaction([OwnCommand.encode(end.push, RequestArguments.all(of: reply))]) }
+        // Without a transaction, a moved job could be removed, and then not be pushed.
+        var reader: ReplyReader = ReplyReader()
+        guard replies.span.begins(with: beforeResult), case .bulkString(let text)? = reader.next(in: reply) else { return nil }
+        let (words, job) = (RequestArguments.all(of: pop.span), [UInt8](reply.extracting(text)))
+        let sides: [Bool] = words.count == 6 ? words[3...4].map { ASCII.equalsIgnoringCase($0, "LEFT") } : [false, true]
+        let removal: [UInt8] = OwnCommand.encode("LREM", [words[2], Array((sides[1] ? "1" : "-1").utf8), job])
+        return inTransaction([removal, OwnCommand.encode((sides[0] ? ListEnd.left : .right).push, [words[1], job])])
     }
+
+    private static func inTransaction(_ commands: [[UInt8]]) -> [[UInt8]] { [OwnCommand.encode("MULTI")] + commands + [OwnCommand.encode("EXEC")] }
 }

@@ -324,13 +324,17 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
             if mayPush == nil { TransactionTrial.tryPush(right, undoing: pop, as: state, at: pool) }
             guard mayPush == true else { return false }
         }
-        trial.withUnsafeBytes { bytes in
+        submit(transaction: trial, commandCount: PopTrial.commandCount, for: owner)
+        return true
+    }
+
+    private func submit(transaction: [UInt8], commandCount: Int, for owner: RequestLedger.Owner) {
+        transaction.withUnsafeBytes { bytes in
             willSend(bytes, count: 1)
-            session.ledger.append(owner, transaction: bytes, replyCount: PopTrial.commandCount, at: loop.nowMilliseconds)
+            session.ledger.append(owner, transaction: bytes, replyCount: commandCount, at: loop.nowMilliseconds)
             link?.send(bytes)
         }
         assertInvariants()
-        return true
     }
 
     /// Takes over the trial of a client that is leaving; see ``AbandonedPops``.
@@ -342,7 +346,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     @inline(never) private func putJobsBack(after replies: UnsafeRawBufferPointer, isLast: Bool, for owner: RequestLedger.Owner) {
         guard let pushes = abandonedPops?.received(replies, isLast: isLast, for: owner, now: loop.nowMilliseconds) else { return }
         abandonedPops = nil
-        for push in pushes where !isGone { submit(push, written: push, for: .nobody) }
+        for push in pushes where !isGone { submit(transaction: Array(push.joined()), commandCount: push.count, for: .nobody) }
     }
 
     /// See ``UpstreamLink/ask(for:)``. The link must be dedicated.
