@@ -16,8 +16,6 @@ package struct AccessTable {
     let settings: Settings
     let respEntrances: [Entrance]
     let httpEntrances: [Entrance]
-    private let sentinelAddresses: [ListenAddress]
-    private let adminAddresses: [ListenAddress]
     /// The clients of one HTTP entrance of each kind.
     let audiences: [GatewayAudience]
 
@@ -25,8 +23,6 @@ package struct AccessTable {
         self.settings = settings
         respEntrances = settings.respEntrances
         httpEntrances = settings.httpEntrances
-        sentinelAddresses = settings.listen.effectiveSentinelAddresses
-        adminAddresses = settings.admin.effectiveAddresses
         audiences = Entrance.oneOfEachKind(httpEntrances).map { GatewayAudience(at: $0, settings.http) }
     }
 
@@ -77,7 +73,7 @@ package struct AccessTable {
 
     private var sentinelRows: [[String]] {
         let listen: Settings.Listen = settings.listen
-        let bound: [ListenAddress] = sentinelAddresses
+        let bound: [ListenAddress] = listen.effectiveSentinelAddresses
         guard !bound.isEmpty else { return [] }
         let login: String = listen.sentinelPassword == nil ? "none" : "password"
         return [["sentinel " + Self.text(bound), login, Self.addresses(listen.allowlist, at: bound), "no", "no", "no", "tells an address"]]
@@ -85,7 +81,7 @@ package struct AccessTable {
 
     private var adminRows: [[String]] {
         let admin: Settings.Admin = settings.admin
-        let bound: [ListenAddress] = adminAddresses
+        let bound: [ListenAddress] = admin.effectiveAddresses
         guard !bound.isEmpty else { return [] }
         let classes = AddressClasses(dividedBy: admin.allowlist.ranges + admin.commandRanges + CIDRRange.loopback)
         let known: [AddressClasses.Class] = Self.admitted(by: admin.allowlist, at: bound, classes)

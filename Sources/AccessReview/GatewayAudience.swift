@@ -120,10 +120,8 @@ struct GatewayAudience {
     var asksForLogin: Bool { !logins.contains(where: \.secret.isEmpty) }
 
     private static func logins(_ credentials: Credentials?, _ gateway: Settings.Gateway) -> [Login] {
-        var logins: [Login] = []
-        if credentials == nil, gateway.token == nil, gateway.readOnlyToken == nil, gateway.tokens.isEmpty {
-            logins.append(.anonymous)
-        }
+        let isOpen: Bool = credentials == nil && gateway.token == nil && gateway.readOnlyToken == nil && gateway.tokens.isEmpty
+        var logins: [Login] = isOpen ? [.anonymous] : []
         for (index, password) in (credentials?.passwords ?? []).enumerated() {
             let name: String = credentials?.passwords.count == 1 ? "password" : "password \(index + 1)"
             logins.append(Login(name: name, secret: Array("\(credentials?.user ?? ""):".utf8) + password.revealedBytes))

@@ -1,42 +1,22 @@
 import Settings
 
 /// A setting that is off by default, and that most users want to know of. `doctor` and the sample files print the same lines.
-package enum Hint: CaseIterable, Sendable {
-    case leader
-    case confirmation
-    case connections
+package struct Hint: CaseIterable, Equatable, Sendable {
+    package static let leader = Hint(
+        setting: "failover.leader", value: "mastergate", gain: "A crashed master is replaced at once, without the long timeout.",
+        price: "Nearly every restart of the master moves it to a replica.")
+    package static let confirmation = Hint(
+        setting: "writes.confirm", value: "replicas", gain: "An acknowledged write survives a failover.",
+        price: "Writes are slower, and a failover needs two replicas.")
+    package static let connections = Hint(
+        setting: "failover.connections", value: "direct", gain: "Job workers get a closed connection, not an error that ends them.",
+        price: "A client library may then repeat a write.")
+    package static let allCases: [Hint] = [leader, confirmation, connections]
 
-    var setting: String {
-        switch self {
-        case .leader: "failover.leader"
-        case .confirmation: "writes.confirm"
-        case .connections: "failover.connections"
-        }
-    }
-
-    var value: String {
-        switch self {
-        case .leader: "mastergate"
-        case .confirmation: "replicas"
-        case .connections: "direct"
-        }
-    }
-
-    var gain: String {
-        switch self {
-        case .leader: "A crashed master is replaced at once, without the long timeout."
-        case .confirmation: "An acknowledged write survives a failover."
-        case .connections: "Job workers get a closed connection, not an error that ends them."
-        }
-    }
-
-    var price: String {
-        switch self {
-        case .leader: "Nearly every restart of the master moves it to a replica."
-        case .confirmation: "Writes are slower, and a failover needs two replicas."
-        case .connections: "A client library may then repeat a write."
-        }
-    }
+    let setting: String
+    let value: String
+    let gain: String
+    let price: String
 
     /// Returns lines for a configuration file.
     ///

@@ -9,10 +9,7 @@ struct LeadRules {
     let pool: PoolEvidence
     let list: FindingList
 
-    func apply() {
-        guard pool.settings.redis.leadsFailovers else { return }
-        check()
-    }
+    func apply() { if pool.settings.redis.leadsFailovers { check() } }
 
     /// Finds the same whatever the setting is.
     func check() {

@@ -3,17 +3,15 @@ import Servers
 /// Which members of a pool share a machine, as far as their addresses tell.
 struct MachineLayout {
     /// The addresses of the members, by the names of their machines.
-    let members: [String: Set<String>]
+    private(set) var members: [String: Set<String>] = [:]
     /// Why more members may share a machine than the addresses show; nil if nothing suggests so.
     let doubt: String?
 
     init(_ pool: PoolEvidence) {
         let addresses = pool.servers.map(\.address) + pool.sentinels.filter { $0.report != nil }.map(\.address)
-        var members: [String: Set<String>] = [:]
         for address in addresses {
             if let machine = pool.machines[address] { members[machine, default: []].insert(address) }
         }
-        self.members = members
         let areNamedAsPods = addresses.contains { $0.split { $0 == "." || $0 == ":" }.contains("svc") }
         if let unplaced = addresses.first(where: { pool.machines[$0] == nil }) {
             doubt = "the address of \(unplaced) does not tell its machine"

@@ -93,6 +93,5 @@ final class KubernetesExchange: StreamSocketDelegate {
     }
 
     func streamReachedEnd(_ socket: StreamSocket) { if socket === self.socket { lose("closed by the API server") } }
-    func streamDrained(_ socket: StreamSocket) {}
     func streamClosed(_ socket: StreamSocket, reason: StreamCloseReason) { if socket === self.socket { lose(reason.description) } }
 }

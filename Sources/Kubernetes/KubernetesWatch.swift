@@ -34,8 +34,7 @@ package final class KubernetesWatch {
     package func stop() {
         gathering = nil
         statusWriter.close()
-        for connection in connections.values { connection.close() }
-        connections = [:]
+        for connection in exchange(&connections, with: [:]).values { connection.close() }
     }
 
     /// Writes into the documents' status what became of them.
@@ -73,9 +72,8 @@ package final class KubernetesWatch {
         }
         let secrets = followed.secretNames
         for resource in secrets where connections[resource] == nil { follow(resource) }
-        for (resource, connection) in connections where resource.name != nil && !secrets.contains(resource) {
-            connection.close()
-            connections[resource] = nil
+        for resource in connections.keys where resource.name != nil && !secrets.contains(resource) {
+            connections.removeValue(forKey: resource)?.close()
         }
         followed.isComplete = connections.values.allSatisfy { $0.follower.isKnown || $0.follower.isForbidden }
         guard followed.isComplete else { return }

@@ -3,9 +3,7 @@ enum Digest {
     static func of(_ text: String) -> UInt64 { of(Array(text.utf8)[...]) }
 
     static func of(_ bytes: ArraySlice<UInt8>, seed: UInt64 = 0xcbf2_9ce4_8422_2325) -> UInt64 {
-        var digest = seed
-        for byte in bytes { digest = (digest ^ UInt64(byte)) &* 0x100_0000_01b3 }
-        return digest
+        bytes.reduce(seed) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
     }
 
     /// Spreads each bit over all others, so that a part of the result can stand for the whole. This is the finaliser of SplitMix64.

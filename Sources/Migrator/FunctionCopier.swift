@@ -9,7 +9,9 @@ struct FunctionCopier {
     private(set) var copied: [String: [UInt8]] = [:]
 
     func requireNoNamesakes() throws {
-        guard let (master, name) = try namesakes().first else { return }
+        let names = Set(try Self.libraries(at: source.link).keys)
+        let namesakes = try target.masters.flatMap { master in try names.intersection(Self.libraries(at: master).keys).map { (master, $0) } }
+        guard let (master, name) = namesakes.first else { return }
         throw Obstacle("\(master.title) is not empty: it has a function library \(name), as the source has; remove it by FUNCTION DELETE")
     }
 
@@ -31,11 +33,6 @@ struct FunctionCopier {
             }
         }
         copied = current
-    }
-
-    private func namesakes() throws -> [(master: ServerLink, name: String)] {
-        let names = Set(try Self.libraries(at: source.link).keys)
-        return try target.masters.flatMap { master in try names.intersection(Self.libraries(at: master).keys).map { (master, $0) } }
     }
 
     /// Returns the applications' libraries with their code.

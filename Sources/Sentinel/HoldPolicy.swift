@@ -60,14 +60,6 @@ package struct HoldPolicy: ~Copyable, Sendable {
     }
 
     private enum Master { case none, adopted, superseded }
-    private enum Promotion {
-        case none
-        case announced(by: SentinelID, at: Int, until: Int)
-    }
-    private enum Succession {
-        case none
-        case claimed(at: Int, until: Int)
-    }
     private enum Confirmation {
         case none, awaitingRole
         case awaitingSentinels(until: Int)
@@ -81,8 +73,8 @@ package struct HoldPolicy: ~Copyable, Sendable {
     private var leaseMilliseconds: Int?
     private var master = Master.none
     private var isLeaseValid = true
-    private var promotion = Promotion.none
-    private var succession = Succession.none
+    private var promotion: (announcer: SentinelID, start: Int, end: Int)?
+    private var succession: (start: Int, end: Int)?
     private var confirmation = Confirmation.none
     /// Until when commands wait for an operator's failover.
     private var handoverEnd: Int?
@@ -132,9 +124,9 @@ package struct HoldPolicy: ~Copyable, Sendable {
         // Only now, or the old route would be used once more.
         if isAdoption { return actions + adoptionEnds() }
         if isConfirmed { actions.append(.release(.unconfirmed, .answered)) }
-        if case .announced(_, _, let end) = promotion, now >= end { actions += promotionEnds(.timedOut, now) }
+        if let promotion, now >= promotion.end { actions += promotionEnds(.timedOut, now) }
         if let handoverEnd, now >= handoverEnd { actions += handoverEnded(.timedOut) }
-        if case .claimed(_, let end) = succession, now >= end || !backing.isHelloPending {
+        if let succession, now >= succession.end || !backing.isHelloPending {
             actions += successionEnds(backing.isHelloPending ? .timedOut : .answered, now)
         }
         return actions
@@ -143,8 +135,8 @@ package struct HoldPolicy: ~Copyable, Sendable {
     /// Why commands wait now.
     package var reasons: [Reason] {
         var reasons: [Reason] = isInDoubt ? [.unconfirmed] : []
-        if case .announced = promotion { reasons.append(.promotion) }
-        if case .claimed = succession { reasons.append(.succession) }
+        if promotion != nil { reasons.append(.promotion) }
+        if succession != nil { reasons.append(.succession) }
         if handoverEnd != nil { reasons.append(.handover) }
         return reasons
     }
@@ -169,13 +161,11 @@ package struct HoldPolicy: ~Copyable, Sendable {
         // After a sleep the sentinels' answers are still to come. Nothing is sent before that, so the links can stay.
         if isInDoubt, backing.confirmedAt == nil { return [] }
         let isValid = backing.confirmedAt.map { now - $0 <= leaseMilliseconds } ?? false
-        guard isValid != isLeaseValid else { return [] }
-        isLeaseValid = isValid
-        return [.leaseChanged(isValid: isValid)]
+        return exchange(&isLeaseValid, with: isValid) == isValid ? [] : [.leaseChanged(isValid: isValid)]
     }
 
     private mutating func adoptionEnds() -> [Action] {
-        (promotion, succession) = (.none, .none)
+        (promotion, succession) = (nil, nil)
         return [.release(.unconfirmed, .adopted), .release(.promotion, .adopted), .release(.succession, .adopted)] + handoverEnded(.adopted)
     }
 
@@ -185,22 +175,20 @@ package struct HoldPolicy: ~Copyable, Sendable {
     ///
     /// - Parameter limitMilliseconds: the longest hold; 0 for none.
     package mutating func promotionAnnounced(by sentinel: SentinelID, limitMilliseconds: Int, now: Int) -> [Action] {
-        guard limitMilliseconds > 0, master != .none, case .none = promotion,
+        guard limitMilliseconds > 0, master != .none, promotion == nil,
             promotionAllowances[sentinel]?.permits(milliseconds: limitMilliseconds, now: now) ?? true
         else { return [] }
-        promotion = .announced(by: sentinel, at: now, until: now + limitMilliseconds)
+        promotion = (sentinel, now, now + limitMilliseconds)
         return [.hold(.promotion)]
     }
 
     /// Records that a sentinel has aborted a failover. This concerns only a promotion that it has announced itself.
     package mutating func promotionAborted(by sentinel: SentinelID, now: Int) -> [Action] {
-        guard case .announced(sentinel, _, _) = promotion else { return [] }
-        return promotionEnds(.aborted, now)
+        promotion?.announcer == sentinel ? promotionEnds(.aborted, now) : []
     }
 
     private mutating func promotionEnds(_ end: End, _ now: Int) -> [Action] {
-        guard case .announced(let sentinel, let start, _) = promotion else { return [] }
-        promotion = .none
+        guard let (sentinel, start, _) = promotion.take() else { return [] }
         promotionAllowances = promotionAllowances.filter { !$0.value.isUnused(now: now) }
         promotionAllowances[sentinel, default: HoldAllowance()].holdWasGroundless(milliseconds: now - start, now: now)
         return [.release(.promotion, end)]
@@ -210,16 +198,15 @@ package struct HoldPolicy: ~Copyable, Sendable {
     ///
     /// - Parameter limitMilliseconds: the longest hold; 0 for none.
     package mutating func successorClaimed(limitMilliseconds: Int, now: Int) -> [Action] {
-        guard limitMilliseconds > 0, master != .none, case .none = succession,
+        guard limitMilliseconds > 0, master != .none, succession == nil,
             successionAllowance.permits(milliseconds: limitMilliseconds, now: now)
         else { return [] }
-        succession = .claimed(at: now, until: now + limitMilliseconds)
+        succession = (now, now + limitMilliseconds)
         return [.hold(.succession)]
     }
 
     private mutating func successionEnds(_ end: End, _ now: Int) -> [Action] {
-        guard case .claimed(let start, _) = succession else { return [] }
-        succession = .none
+        guard let (start, _) = succession.take() else { return [] }
         successionAllowance.holdWasGroundless(milliseconds: now - start, now: now)
         return [.release(.succession, end)]
     }

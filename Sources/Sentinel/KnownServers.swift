@@ -31,10 +31,6 @@ struct KnownServers: Sendable {
         // Without a majority of answers no server could be named, so that time does not count.
         let wasBlind = sinceLook > Self.forgetAfterMilliseconds
         lookedAt = now
-        if wasBlind {
-            for endpoint in namedAt.keys { namedAt[endpoint] = now }
-        } else {
-            namedAt = namedAt.filter { now - $0.value <= Self.forgetAfterMilliseconds || $0.key == keeping }
-        }
+        namedAt = wasBlind ? namedAt.mapValues { _ in now } : namedAt.filter { now - $0.value <= Self.forgetAfterMilliseconds || $0.key == keeping }
     }
 }

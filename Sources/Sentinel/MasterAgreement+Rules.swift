@@ -85,12 +85,7 @@ extension MasterAgreement {
             result.append(claim)
         }
         if let claim = lowerEpochCandidate(claims, adopted, now) { result.append(claim) }
-        return unique(result)
-    }
-
-    private func unique(_ claims: [MasterClaim]) -> [MasterClaim] {
-        var seen: Set<MasterClaim> = []
-        return claims.filter { seen.insert($0).inserted }
+        return result.distinct
     }
 
     /// Returns one claim per epoch, newest first. If an epoch has several servers, only the one that a majority names remains.
@@ -197,8 +192,7 @@ extension MasterAgreement {
         // Neither does the silence of sentinels that have only just become known.
         let awaited = known.count { reports[$0] == nil && now - (knownSince[$0] ?? now) < timing.answerMilliseconds }
         if !holds, !known.isEmpty, answering + awaited >= majority { return [] }
-        guard holds != hasQuorum else { return [] }
-        hasQuorum = holds
+        guard exchange(&hasQuorum, with: holds) != holds else { return [] }
         return [holds ? .quorumReached(answering: answering, known: known.count) : .quorumLost(answering: answering, known: known.count)]
     }
 }

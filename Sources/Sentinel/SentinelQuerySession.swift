@@ -32,8 +32,9 @@ package struct SentinelQuerySession: ~Copyable {
         case ignored
         case authentication
         case runID, processID
-        case master(String)
-        case address, replicas, sentinels
+        /// One of the first three replies about a master, and the last one.
+        case reportPart
+        case reportEnd(masterName: String)
         case failover
         case tilt
         case masters
@@ -49,8 +50,6 @@ package struct SentinelQuerySession: ~Copyable {
     private var collected: [ReplyValue] = []
     /// The masters to ask about when the queries in flight are answered.
     private var dueNames: Set<String> = []
-    /// The master of the replies in ``collected``.
-    private var reportedName = ""
     /// Whether the sentinel has refused the last question about TILT mode.
     package private(set) var isTiltWithheld = false
     /// Nil once it has been reported.
@@ -110,7 +109,7 @@ package struct SentinelQuerySession: ~Copyable {
             CommandWriter.append("SENTINEL", "GET-MASTER-ADDR-BY-NAME", name, to: &output)
             CommandWriter.append("SENTINEL", "REPLICAS", name, to: &output)
             CommandWriter.append("SENTINEL", "SENTINELS", name, to: &output)
-            awaited += [.master(name), .address, .replicas, .sentinels]
+            awaited += [.reportPart, .reportPart, .reportPart, .reportEnd(masterName: name)]
         }
     }
 
@@ -131,47 +130,26 @@ package struct SentinelQuerySession: ~Copyable {
             case .runID: identity?.runID = reply.text
             case .processID: identity?.processID = ServerInformation(reply).identity.processID
             case .failover:
-                if case .error(let text) = reply {
-                    answers.append(.failoverAnswered(refusal: text))
-                } else {
-                    answers.append(.failoverAnswered(refusal: nil))
-                }
-                continue
+                let refusal: String? = if case .error(let text) = reply { text } else { nil }
+                answers.append(.failoverAnswered(refusal: refusal))
             case .tilt:
                 let isInTilt = ServerInformation(reply).isInTilt
                 isTiltWithheld = isInTilt == nil
                 answers.append(.tiltAnswered(isInTilt: isInTilt == true))
-                continue
-            case .reply:
-                answers.append(.replied(reply))
-                continue
-            case .masters:
-                answers.append(.monitors((reply.elements ?? []).compactMap { $0.fields?["name"] }))
-                continue
-            case .master(let name):
-                reportedName = name
-                collected.append(reply)
-                continue
-            case .address, .replicas:
-                collected.append(reply)
-                continue
-            case .sentinels:
-                collected.append(reply)
-            }
-            if collected.count == 4 {
-                if case .error(let text) = collected[0], !text.hasPrefix(Self.unknownMaster) {
+            case .reply: answers.append(.replied(reply))
+            case .masters: answers.append(.monitors((reply.elements ?? []).compactMap { $0.fields?["name"] }))
+            case .reportPart: collected.append(reply)
+            case .reportEnd(let masterName):
+                let parts = exchange(&collected, with: [])
+                if case .error(let text) = parts[0], !text.hasPrefix(Self.unknownMaster) {
                     // A sentinel that refuses to answer has no vote, unlike one that does not know the master.
                     answers.append(.refused(text))
                 } else {
                     if let identity = identity.take() { answers.append(.identified(identity)) }
-                    answers.append(
-                        .reported(
-                            masterName: reportedName,
-                            SentinelReport(
-                                master: collected[0], address: collected[1], replicas: collected[2], sentinels: collected[3])))
+                    let report = SentinelReport(master: parts[0], address: parts[1], replicas: parts[2], sentinels: reply)
+                    answers.append(.reported(masterName: masterName, report))
+                    isUnknown = isUnknown || !report.isMonitoring
                 }
-                if case .error(let text) = collected[0], text.hasPrefix(Self.unknownMaster) { isUnknown = true }
-                collected.removeAll(keepingCapacity: true)
             }
         }
         var output: [UInt8] = []

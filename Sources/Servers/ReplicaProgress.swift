@@ -66,16 +66,14 @@ public struct ReplicaProgress: Sendable {
     package mutating func replicaAnswered(_ endpoint: Endpoint, _ report: ReplicationReport) {
         var replica = replicas[endpoint] ?? Replica(report: report)
         replica.report = report
+        replica.coveredUntil = 0
         if report.historyID != historyID {
-            replica.coveredUntil = 0
             // Whichever server it follows, it does not get this master's writes.
             if !lineage.isEmpty { replica.report.isConnected = false }
         } else if let offset = report.offset, let mark = marks.last(where: { $0.offset <= offset }) {
             // A replica that starts again from an old copy of the data has less than before.
             replica.coveredUntil = mark.askedAt
             replica.currentAt = mark.askedAt
-        } else {
-            replica.coveredUntil = 0
         }
         replicas[endpoint] = replica
     }

@@ -67,10 +67,7 @@ package enum ServerRole: Sendable, Equatable, CustomStringConvertible {
     /// A master's own offset; nil if it tells none.
     package var offset: UInt64? { if case .master(let offset, _) = self { offset } else { nil } }
 
-    package var isMaster: Bool {
-        if case .master = self { return true }
-        return false
-    }
+    package var isMaster: Bool { if case .master = self { true } else { false } }
 
     private static func role(_ kind: String, _ parts: [ReplyValue]) -> ServerRole {
         switch kind {

@@ -30,21 +30,14 @@ struct CheckConfigCommand: ParsableCommand, SettingsOptions {
     @OptionGroup(title: ProcessOptions.title) var process: ProcessOptions
 
     func run() throws {
-        var source = source
-        if let file {
-            if SettingsSource.isOfWebdis(file) { source.webdisConfig = source.webdisConfig ?? file } else { source.config = file }
-        }
-        let loaded = try source.loadOrExit()
+        let loaded = try source(adding: file).loadOrExit()
         loaded.printWarnings()
         loaded.printConfinements()
         let tlsProblems = (TLSContexts.problems(of: loaded.settings) + TLSContexts.emptyFolders(of: loaded.settings)).map { problem in
             loaded.tlsError("\(problem)") { problem.operation.hasSuffix(" file \($0)") }
         }
         let problems = loaded.documentProblems + tlsProblems
-        guard problems.isEmpty else {
-            StandardStreams.writeError(problems.map { "\($0)\n" }.joined())
-            throw ExitCode.configuration
-        }
+        guard problems.isEmpty else { throw ExitCode.configuration.saying(problems.map { "\($0)\n" }.joined()) }
         StandardStreams.writeOutput(access ? AccessTable(loaded.settings).text : "ok\n")
     }
 }

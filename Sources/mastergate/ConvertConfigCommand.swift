@@ -24,8 +24,7 @@ struct ConvertConfigCommand: ParsableCommand {
             StandardStreams.writeOutput(converted)
             printRefusals(of: converted, environment: environment)
         } catch {
-            StandardStreams.writeError("\(error)\n")
-            throw ExitCode.configuration
+            throw ExitCode.configuration.saying("\(error)\n")
         }
     }
 

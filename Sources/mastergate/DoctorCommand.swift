@@ -36,13 +36,7 @@ struct DoctorCommand: ParsableCommand, SettingsOptions {
 
     func validate() throws { if json, acl { throw ValidationError("--acl prints commands for Redis, not JSON: leave out --json") } }
 
-    func run() throws {
-        var source = source
-        if let file {
-            if SettingsSource.isOfWebdis(file) { source.webdisConfig = source.webdisConfig ?? file } else { source.config = file }
-        }
-        try Self.run(source, json: json, acl: acl)
-    }
+    func run() throws { try Self.run(source(adding: file), json: json, acl: acl) }
 
     /// Runs a plain command line of `doctor` without the parser of flags, which is slow to set up. Returns false for any other.
     static func run(plain arguments: [String]) throws -> Bool {

@@ -14,9 +14,7 @@ struct HealthCommand: ParsableCommand {
         let answer = try admin.ask("GET", live ? "/livez" : holdingOk ? "/readyz?holding=ok" : "/readyz", timeoutMilliseconds: 3000)
         // Another port, such as the gateway's, might answer any request with 200.
         guard answer.status == 200, answer.text.hasPrefix(live ? "ok" : "ready") else {
-            let isOurs = answer.status == 503
-            StandardStreams.writeError(isOurs ? answer.text : "\(admin.admin) is not an admin port of Mastergate\n")
-            throw ExitCode.failure
+            throw answer.status == 503 ? ExitCode.failure.saying(answer.text) : admin.refuseOtherPort()
         }
         StandardStreams.writeOutput(answer.text)
     }
@@ -34,8 +32,7 @@ struct StatusCommand: ParsableCommand {
         guard answer.status == 200, json ? answer.text.contains("\"masters\":[") : answer.text.hasPrefix("mastergate: ") else {
             // The admin port refuses in plain text, the gateway in JSON.
             let isOurs = answer.status != 200 && !answer.text.hasPrefix("{")
-            StandardStreams.writeError(isOurs ? answer.text : "\(admin.admin) is not an admin port of Mastergate\n")
-            throw ExitCode.failure
+            throw isOurs ? ExitCode.failure.saying(answer.text) : admin.refuseOtherPort()
         }
         StandardStreams.writeOutput(answer.text)
     }

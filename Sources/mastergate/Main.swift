@@ -48,8 +48,7 @@ struct Mastergate: ParsableCommand {
         CrashReport.install(program: "mastergate \(version)")
         let arguments = FlagCheck.completed(Array(CommandLine.arguments.dropFirst()))
         if let problem = CommandCheck.problem(arguments) ?? FlagCheck.problem(arguments) {
-            StandardStreams.writeError(problem)
-            exit(withError: ExitCode.validationFailure)
+            exit(withError: ExitCode.validationFailure.saying(problem))
         }
         if RootHelp.requests.contains(arguments) {
             StandardStreams.writeOutput(helpMessage() + "\n\n" + RootHelp.text + "\n")
@@ -69,9 +68,7 @@ struct Mastergate: ParsableCommand {
             var command = try subcommand(for: arguments) ?? parseAsRoot(arguments)
             try command.run()
         } catch {
-            guard let problem = UsageError.text(for: error) else { exit(withError: error) }
-            StandardStreams.writeError(problem)
-            exit(withError: ExitCode.validationFailure)
+            exit(withError: UsageError.text(for: error).map(ExitCode.validationFailure.saying) ?? error)
         }
     }
 

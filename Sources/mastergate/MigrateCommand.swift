@@ -55,10 +55,7 @@ struct MigrateCommand: ParsableCommand {
     }
 
     /// Prints `message`. After `validate()`, a `ValidationError` would come with the usage of the whole program.
-    private static func refusal(_ message: String) -> ExitCode {
-        StandardStreams.writeError("migrate: \(message)\n")
-        return .validationFailure
-    }
+    private static func refusal(_ message: String) -> ExitCode { ExitCode.validationFailure.saying("migrate: \(message)\n") }
 
     private func budget() throws -> PauseBudget {
         guard let milliseconds = SettingType.milliseconds(pause, in: Self.pauseRange) else {

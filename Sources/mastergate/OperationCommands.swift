@@ -34,9 +34,8 @@ struct AdminOptions: ParsableArguments {
             let stream = try BlockingStream(anyOf: addresses, timeoutMilliseconds: timeoutMilliseconds)
             return try HTTPAnswer(to: method, target, token: token, on: stream)
         } catch let error as IOError {
-            StandardStreams.writeError("\(error); is Mastergate running, with its admin port at \(admin)?\n")
+            throw ExitCode.failure.saying("\(error); is Mastergate running, with its admin port at \(admin)?\n")
         }
-        throw ExitCode.failure
     }
 
     /// Sends an operator's command and prints the response. Exits with an error if the command was refused.
@@ -48,14 +47,12 @@ struct AdminOptions: ParsableArguments {
         // A pause waits for commands in flight and a failover for the new master. Both respond within 30 s.
         let answer = try ask("PUT", "/\(path ?? command)?\(target.percentEncodedQuery ?? "")", timeoutMilliseconds: 40_000)
         // The gateway takes the path for a command of Redis, and answers in JSON.
-        guard !answer.text.hasPrefix("{") else {
-            StandardStreams.writeError("\(admin) is not an admin port of Mastergate\n")
-            throw ExitCode.failure
-        }
-        if answer.status == 200 { return StandardStreams.writeOutput(answer.text) }
-        StandardStreams.writeError("\(command): \(answer.text)")
-        throw ExitCode.failure
+        guard !answer.text.hasPrefix("{") else { throw refuseOtherPort() }
+        guard answer.status == 200 else { throw ExitCode.failure.saying("\(command): \(answer.text)") }
+        StandardStreams.writeOutput(answer.text)
     }
+
+    func refuseOtherPort() -> ExitCode { ExitCode.failure.saying("\(admin) is not an admin port of Mastergate\n") }
 
     /// Returns the token, which is written like the setting.
     private func resolvedToken() throws -> String? {
@@ -65,8 +62,7 @@ struct AdminOptions: ParsableArguments {
             let found = try reference.resolve(isList: false, environment: environment) { try BoundedFile.read($0) }
             return found.secrets.first.map { String(decoding: $0.revealedBytes, as: UTF8.self) }
         } catch {
-            StandardStreams.writeError("mastergate: --token: \(error.message)\n")
-            throw ExitCode.validationFailure
+            throw ExitCode.validationFailure.saying("mastergate: --token: \(error.message)\n")
         }
     }
 }

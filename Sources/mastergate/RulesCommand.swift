@@ -28,8 +28,7 @@ struct ExplainRulesCommand: ParsableCommand, SettingsOptions {
         loaded.printWarnings()
         for problem in loaded.documentProblems { StandardStreams.writeError("warning: \(problem)\n") }
         guard let lines = RuleExplanation(loaded.settings, command: command).lines(of: key, service: service) else {
-            StandardStreams.writeError("there is no service \(service ?? "")\n")
-            throw ExitCode.failure
+            throw ExitCode.failure.saying("there is no service \(service ?? "")\n")
         }
         StandardStreams.writeOutput(lines.joined(separator: "\n") + "\n")
     }

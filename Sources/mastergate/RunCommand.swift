@@ -58,8 +58,7 @@ struct RunCommand: ParsableCommand, SettingsOptions {
         } catch {
             let remedy: String = ". Stop the program that listens there, or change the setting with this address, such as --listen or --http."
             let hint: String = "\(error)".hasSuffix("Address already in use") ? remedy : ""
-            StandardStreams.writeError("mastergate: \(error)\(hint)\n")
-            throw ExitCode(1)
+            throw ExitCode.failure.saying("mastergate: \(error)\(hint)\n")
         }
     }
 }

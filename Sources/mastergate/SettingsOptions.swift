@@ -30,6 +30,17 @@ extension SettingsOptions {
 
     /// Where these options say that the settings are.
     var source: SettingsSource { SettingsSource(config: files.config, webdisConfig: files.webdisConfig, given: given) }
+
+    /// Returns the same with a file of either format that is named without a flag.
+    func source(adding file: String?) -> SettingsSource {
+        var source: SettingsSource = source
+        if let file, SettingsSource.isOfWebdis(file) {
+            source.webdisConfig = source.webdisConfig ?? file
+        } else {
+            source.config = file ?? source.config
+        }
+        return source
+    }
 }
 
 /// A setting's flag on the command line.

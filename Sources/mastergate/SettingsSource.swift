@@ -83,4 +83,10 @@ extension LoadedSettings {
 extension ExitCode {
     /// EX_CONFIG of sysexits.h: the configuration is invalid, so a restart will not help.
     static let configuration = ExitCode(78)
+
+    /// Prints `message` to standard error, and returns the code to throw.
+    func saying(_ message: String) -> ExitCode {
+        StandardStreams.writeError(message)
+        return self
+    }
 }

@@ -71,11 +71,8 @@ package enum Exposure: Hashable, Sendable {
         remedy: String = "neither a password (client.password) nor an allowlist (client.allow) is set; "
             + "client.allow 0.0.0.0/0,::/0 opens it to everyone"
     ) {
-        if credentials != nil || !allowlist.isEmpty || addresses.allSatisfy(\.isLocal) {
-            self = .asConfigured
-        } else {
-            self = .loopbackOnly(reason: "\(front) listens on loopback only, as \(remedy); opening it needs a restart")
-        }
+        let isSafe: Bool = credentials != nil || !allowlist.isEmpty || addresses.allSatisfy(\.isLocal)
+        self = isSafe ? .asConfigured : .loopbackOnly(reason: "\(front) listens on loopback only, as \(remedy); opening it needs a restart")
     }
 
     /// Returns the addresses to bind, without duplicates. `localhost` becomes both loopback addresses; if only loopback is

@@ -29,10 +29,9 @@ struct SettingsValidation {
         errors += GuardValidation(settings: settings, resolved: resolved).remarks
     }
 
-    private mutating func add(_ key: SettingKey, _ message: String) { add(key, message, in: resolved) }
-
     /// Adds an error once, even if it concerns several pools.
-    private mutating func add(_ key: SettingKey, _ message: String, in values: ResolvedSettings) {
+    private mutating func add(_ key: SettingKey, _ message: String, in scope: ResolvedSettings? = nil) {
+        let values: ResolvedSettings = scope ?? resolved
         let error = SettingsError(values.source(of: key), key: values.path(of: key), message)
         if added.insert(error).inserted { errors.append(error) }
     }
@@ -41,10 +40,8 @@ struct SettingsValidation {
         let hasSentinels = !settings.sentinel.addresses.isEmpty
         let isFixed = !resolved[.upstream].endpoints.isEmpty
         let hasCluster = !resolved[.cluster].endpoints.isEmpty
-        if hasCluster, hasSentinels || isFixed {
-            add(.cluster, "cannot be given together with sentinel.addresses or upstream; give one of them")
-        } else if hasCluster {
-            return
+        if hasCluster {
+            if hasSentinels || isFixed { add(.cluster, "cannot be given together with sentinel.addresses or upstream; give one of them") }
         } else if !hasSentinels, !isFixed {
             guard isComplete, !settings.pools.contains(where: \.isDescribed) else { return }
             add(

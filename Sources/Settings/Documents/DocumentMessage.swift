@@ -100,9 +100,7 @@ struct DocumentMessage {
     func messages(_ name: String, _ fields: [String], countMax: Int) throws(DocumentFault) -> [Self] {
         let nodes = list(name)
         guard nodes.count <= countMax else { throw fault(name, "has more than \(countMax) entries") }
-        var messages: [Self] = []
-        for (index, node) in nodes.enumerated() { messages.append(try Self(node, fields, path: "\(field(name))[\(index)]", warnings)) }
-        return messages
+        return try nodes.indices.map { index throws(DocumentFault) in try Self(nodes[index], fields, path: "\(field(name))[\(index)]", warnings) }
     }
 
     /// Returns a list of names, which may also be separated by commas.

@@ -20,8 +20,8 @@ struct DocumentRules {
     private(set) var closedCount = 0
     private var secrets: [KubernetesObject.Identity: SecretDocument] = [:]
     private var destinations: [String: (document: RedisDestinationDocument, object: KubernetesObject)] = [:]
-    /// The pool of each host and port.
-    private var pools: [String: String] = [:]
+    /// There is a pool for each host and port.
+    private(set) var poolNames: Set<String> = []
     /// The names by which listeners can mean a service, each with the services that would have it. The first one does.
     private var names: [String: [String]] = [:]
     /// All hosts of all RedisServices, by their full names.
@@ -60,10 +60,8 @@ struct DocumentRules {
             note(object, "spec.host", "another RedisService has the host \(QuotedText.message(host)) already, and takes precedence")
         }
         takenHosts.formUnion(hosts)
-        var given = document.routes
-        if given.isEmpty {
-            given = [.init(prefix: "", removesPrefix: false, target: .init(host: host, port: nil), mirrors: [])]
-        }
+        let toItself = RedisServiceDocument.Route(prefix: "", removesPrefix: false, target: .init(host: host, port: nil), mirrors: [])
+        let given = document.routes.isEmpty ? [toItself] : document.routes
         let routes = given.map { route in
             let target = pool(of: route.target, seenFrom: object)
             let mirrors = route.mirrors.map {
@@ -96,8 +94,7 @@ struct DocumentRules {
         }
         let hosts = describe(given.filter(HostName.isValid), of: object)
         guard let host = hosts.first, !serviceNames.contains(host) else { return }
-        let route = Settings.Route(prefix: "", removesPrefix: false, pool: pool(of: .init(host: host, port: nil), seenFrom: object))
-        addService(host, otherNames: names(hosts, of: object), [route], object)
+        addService(host, otherNames: names(hosts, of: object), [.init(pool: pool(of: .init(host: host, port: nil), seenFrom: object))], object)
         lock(host, object)
     }
 
@@ -109,8 +106,7 @@ struct DocumentRules {
     /// Adds a service for each Redis that no document describes: all its keys are its own.
     mutating func addRemainingHosts() {
         for host in HostName.ordered(addresses.redisHosts.union(destinations.keys)) where !serviceNames.contains(host) && !isDescribed(host) {
-            let origin = destinations[host]?.object
-            addUndescribed(host, otherNames: [], origin)
+            addUndescribed(host, otherNames: [], destinations[host]?.object)
         }
     }
 
@@ -125,13 +121,10 @@ struct DocumentRules {
 
     /// Adds the service of a host that no RedisService describes.
     private mutating func addUndescribed(_ host: String, otherNames: [String], _ object: KubernetesObject?) {
-        let route = Settings.Route(prefix: "", removesPrefix: false, pool: pool(host, port: nil, object))
-        addService(host, otherNames: otherNames + HostName.short(host), [route], object)
+        addService(host, otherNames: otherNames + HostName.short(host), [Settings.Route(pool: pool(host, port: nil, object))], object)
         let isDoubted = closesNewHosts || HostName.namespace(of: host).map(doubtedNamespaces.contains) ?? !doubtedNamespaces.isEmpty
         if closesAllHosts || isDescribed(host) || isDoubted && !formerOpenHosts.contains(host) { lock(host, object) } else { openHosts.insert(host) }
     }
-
-    var poolNames: Set<String> { Set(pools.keys) }
 
     /// Closes a host that only listeners without a name lead to, because they would lead past every RedisService. Returns whether it was open.
     mutating func closeUnlessNamed(_ host: String, by listeners: [String]) -> Bool {
@@ -203,8 +196,7 @@ struct DocumentRules {
         let destination = destinations[host]
         // Another kind of pool needs another name, because its links are of another kind.
         let name = host + (port.map { "-\($0)" } ?? "") + (destination?.document.isCluster == true ? ".cluster" : "")
-        guard pools[name] == nil else { return name }
-        pools[name] = host
+        guard poolNames.insert(name).inserted else { return name }
         let servers = addresses.servers(of: host, port: port)
         let object = destination?.object ?? object
         if let document = destination?.document, document.isCluster {

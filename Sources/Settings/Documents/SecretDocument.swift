@@ -5,19 +5,15 @@ struct SecretDocument {
     private var fields: [String: String] = [:]
 
     init(_ object: KubernetesObject) throws(DocumentFault) {
-        if case .mapping(let members)? = object.root["data"]?.content {
-            for member in members {
-                guard let text = member.value.text else { continue }
-                let digits = Array(text.utf8.filter { $0 > 0x20 })
-                guard let bytes = Base64.decode(digits.span) else {
-                    throw DocumentFault(place: member.keyPlace, field: "data.\(member.key)", message: "is not base64")
-                }
-                fields[member.key] = Self.trimmed(String(decoding: TextEncoding.decoded(bytes), as: UTF8.self))
+        for member in object.root["data"]?.members ?? [] {
+            guard let text = member.value.text else { continue }
+            let digits = Array(text.utf8.filter { $0 > 0x20 })
+            guard let bytes = Base64.decode(digits.span) else {
+                throw DocumentFault(place: member.keyPlace, field: "data.\(member.key)", message: "is not base64")
             }
+            fields[member.key] = Self.trimmed(String(decoding: TextEncoding.decoded(bytes), as: UTF8.self))
         }
-        if case .mapping(let members)? = object.root["stringData"]?.content {
-            for member in members { fields[member.key] = member.value.text.map(Self.trimmed) }
-        }
+        for member in object.root["stringData"]?.members ?? [] { fields[member.key] = member.value.text.map(Self.trimmed) }
     }
 
     /// `echo` ends what it writes with a line feed, and so do many Secrets.

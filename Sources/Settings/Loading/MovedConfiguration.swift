@@ -30,7 +30,7 @@ package struct MovedConfiguration {
         guard given.isEmpty else { return given.contains { $0.pool == move.source.name } ? given : nil }
         guard let first = loaded.settings.services.first?.name, !loaded.resolved.names(.services).contains(first) else { return nil }
         // A new service would come before the one of the first pool.
-        return first == move.source.name || addsService ? [route(to: first)] : nil
+        return first == move.source.name || addsService ? [Settings.Route(pool: first)] : nil
     }
 
     /// Returns the services that need other routes, with their present ones.
@@ -40,7 +40,7 @@ package struct MovedConfiguration {
         let old = move.source.name
         var services = values.names(.services).compactMap { name in
             let given = values.ofService(name)[.routes].routes
-            let routes = given.isEmpty ? settings.pools.prefix(1).map { route(to: $0.name) } : given
+            let routes = given.isEmpty ? settings.pools.prefix(1).map { Settings.Route(pool: $0.name) } : given
             return routes.contains { $0.pool == old } ? (name: name, routes: routes) : nil
         }
         // The service that is named after the old pool goes with it, unless it is described.
@@ -50,12 +50,10 @@ package struct MovedConfiguration {
         let isDefault = settings.services.first?.name == old
         let isRouted = isDefault || !services.isEmpty || given.contains { $0.pool == old }
         if !values.names(.services).contains(old), isNamed || !isRouted {
-            services.append((old, isDefault && !given.isEmpty ? given : [route(to: old)]))
+            services.append((old, isDefault && !given.isEmpty ? given : [Settings.Route(pool: old)]))
         }
         return services
     }
-
-    private static func route(to pool: String) -> Settings.Route { Settings.Route(prefix: "", removesPrefix: false, pool: pool) }
 
     private static func lines(_ routes: [Settings.Route], after move: Settings.PlannedMove, indent: String) -> [String] {
         let moved = routes.map { $0.pool == move.source.name ? move.source.move?.redirect($0) ?? $0 : $0 }

@@ -203,11 +203,9 @@ package struct ResolvedSettings: Sendable {
             let source = source(of: key)
             let origin = source == .standard ? "" : "  # " + QuotedText.singleLine(source.description)
             let prefix = (key.section == nil ? "" : "  ") + (hasImplicitDefault(key) || isInherited(key) ? "# " : "")
-            if key.path == SettingKey.failoverHold.path, !isSet(key) {
-                text += "\(prefix)\(name): \(Self.defaultHold(grown: grownHolds))\n"
-                continue
-            }
-            text += "\(prefix)\(name): \(self[key].yaml(as: key.type, showsSecrets: showsSecrets))\(origin)\n"
+            let isDefaultHold = key.path == SettingKey.failoverHold.path && !isSet(key)
+            let value = isDefaultHold ? Self.defaultHold(grown: grownHolds) : self[key].yaml(as: key.type, showsSecrets: showsSecrets)
+            text += "\(prefix)\(name): \(value)\(origin)\n"
         }
         for key in SettingKey.fileKeys where source(of: key) != .standard {
             text += "\(key.path): \(self[key].yaml(as: key.type))  # \(QuotedText.singleLine(source(of: key).description))\n"
@@ -233,8 +231,7 @@ package struct ResolvedSettings: Sendable {
             for key in keys(kind, name) {
                 let value = self[key].yaml(as: key.type, showsSecrets: showsSecrets)
                 let path = key.path.dropFirst(kind.rawValue.count + name.count + 2)
-                text += "    \(path): \(value)"
-                text += "  # \(QuotedText.singleLine(source(of: key).description))\n"
+                text += "    \(path): \(value)  # \(QuotedText.singleLine(source(of: key).description))\n"
             }
         }
         return text

@@ -8,7 +8,7 @@ extension Settings.Service {
         var services: [Self] = []
         let faults = values[.faults].faults.filter { $0.frequency > 0 }
         // Without routes, the faults are those of the only pool.
-        let routes = given.isEmpty && !faults.isEmpty ? named.prefix(1).map { Settings.Route(prefix: "", removesPrefix: false, pool: $0) } : given
+        let routes = given.isEmpty && !faults.isEmpty ? named.prefix(1).map { Settings.Route(pool: $0) } : given
         if let first = routes.first(where: \.prefix.isEmpty) ?? routes.first {
             let cache = Settings.Cache(values.ofMainPool(of: routes))
             services.append(Self(name: first.pool, pool: place(of: routes, faults, service: nil, &pools), credentials: nil, cache: cache))
@@ -19,7 +19,7 @@ extension Settings.Service {
             var faults = own[.faults].faults.filter { $0.frequency > 0 }
             var routes = own[.routes].routes
             // A service without routes is about the only pool.
-            if routes.isEmpty, let only = named.first { routes = [Settings.Route(prefix: "", removesPrefix: false, pool: only)] }
+            if routes.isEmpty, let only = named.first { routes = [Settings.Route(pool: only)] }
             let cache = Settings.Cache(values.ofMainPool(of: routes).ofService(name))
             for index in routes.indices {
                 let former = routes[index].pool
@@ -35,7 +35,7 @@ extension Settings.Service {
         // A pool that stands for a host is reached by the service of that host alone, which may ask for a password.
         let described = Set(services.flatMap { [$0.name] + $0.hosts })
         for name in named where !described.contains(name) {
-            let route = Settings.Route(prefix: "", removesPrefix: false, pool: name)
+            let route = Settings.Route(pool: name)
             let cache = Settings.Cache(values.ofMainPool(of: [route]))
             services.append(Self(name: name, pool: place(of: [route], [], service: name, &pools), credentials: nil, cache: cache))
         }

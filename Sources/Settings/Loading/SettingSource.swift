@@ -21,19 +21,15 @@ package enum SettingSource: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    var isFile: Bool {
+    private var fileName: String? {
         switch self {
-        case .file, .wholeFile: true
-        case .standard, .environment, .flag: false
+        case .file(let name, _, _), .wholeFile(let name): name
+        case .standard, .environment, .flag: nil
         }
     }
 
-    func isFile(named name: String?) -> Bool {
-        switch self {
-        case .file(let own, _, _), .wholeFile(let own): own == name
-        case .standard, .environment, .flag: false
-        }
-    }
+    var isFile: Bool { fileName != nil }
+    func isFile(named name: String?) -> Bool { isFile && fileName == name }
 
     package var description: String {
         switch self {

@@ -20,9 +20,7 @@ struct SettingsFile {
             switch root.content {
             case .mapping(let members): for member in members where !member.key.hasPrefix(Self.extensionPrefix) { read(member, section: nil) }
             case .null: return
-            default:
-                let message = "expected a mapping of settings, found \(root.kind)"
-                errors.append(SettingsError(source(root.place), key: "", message))
+            default: add(root.place, "", "expected a mapping of settings, found \(root.kind)")
             }
         } catch {
             errors = [error.inFile(name)]
@@ -45,8 +43,7 @@ struct SettingsFile {
             case .null: return
             default:
                 let example = SettingKey.all.first { $0.section == path }?.path ?? path
-                let message = "expected a section with keys such as \(example), found \(member.value.kind)"
-                errors.append(SettingsError(source(member.value.place), key: path, message))
+                add(member.value.place, path, "expected a section with keys such as \(example), found \(member.value.kind)")
             }
         } else {
             let sections = section == nil ? SettingKey.sections.sorted() + SettingScope.Kind.allCases.map(\.rawValue) : []
@@ -101,8 +98,7 @@ struct SettingsFile {
                     let followsComma: Bool = index > 0 && Self.areJoinedByComma(nodes[index - 1], node)
                     items.append(SettingEntry.Item(text: text, source: source(node.place), followsComma: followsComma))
                 } else {
-                    let message = "expected \(key.type.expectation), found \(node.kind) in the list"
-                    errors.append(SettingsError(source(node.place), key: key.path, message))
+                    add(node.place, key.path, "expected \(key.type.expectation), found \(node.kind) in the list")
                 }
             }
             if items.count == nodes.count { entries.append(SettingEntry(key, sequence: items, place)) }

@@ -47,8 +47,7 @@ package struct SettingsInput {
             do {
                 let bytes = try readFile(file)
                 let parsed = SettingsFile(name: file, bytes: bytes)
-                let isRefused = parsed.errors.hasErrors
-                if isRefused, WebdisFile.isMeantForWebdisAlone(bytes) {
+                if parsed.errors.hasErrors, WebdisFile.isMeantForWebdisAlone(bytes) {
                     errors.append(SettingsError(.wholeFile(name: file), key: "", "has the keys of Webdis; give this file by --webdis-config"))
                 } else {
                     entries += parsed.entries
@@ -74,16 +73,11 @@ package struct SettingsInput {
 
     /// Returns the settings of a Webdis file that give way to other keys in `entries`.
     private static func webdisKeys(supersededBy entries: [SettingEntry]) -> [SettingKey] {
-        var keys: [SettingKey] = []
         // Sentinels find the server that the file names, and requests wait for a new master as usual.
-        if entries.contains(where: { $0.key.path == SettingKey.sentinelAddresses.path }) {
-            keys += [.upstream, .failoverHold]
-        }
+        let hasSentinels: Bool = entries.contains { $0.key.path == SettingKey.sentinelAddresses.path }
         // The file admits everybody by http.allow, which would override the operator's list.
-        if let allowlist = entries.last(where: { $0.key.path == SettingKey.clientAllow.path }), !allowlist.items.isEmpty {
-            keys.append(.httpAllow)
-        }
-        return keys
+        let hasAllowlist: Bool = entries.last { $0.key.path == SettingKey.clientAllow.path }?.items.isEmpty == false
+        return (hasSentinels ? [.upstream, .failoverHold] : []) + (hasAllowlist ? [.httpAllow] : [])
     }
 
     /// Returns what the documents mean that `entries` name.

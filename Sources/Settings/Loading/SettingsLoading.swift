@@ -213,18 +213,10 @@ extension Settings.Pool {
 }
 
 extension ResolvedSettings {
-    /// Returns the user and password in two settings; nil without a password.
-    fileprivate func credentials(_ user: SettingKey, _ password: SettingKey) -> Credentials? {
-        credentials(user, secret(password).map { [$0] } ?? [])
-    }
-
-    /// Does the same with further valid passwords.
-    func credentials(_ user: SettingKey, _ password: SettingKey, more: SettingKey) -> Credentials? {
-        credentials(user, (secret(password).map { [$0] } ?? []) + secrets(more))
-    }
-
-    private func credentials(_ user: SettingKey, _ passwords: [Secret]) -> Credentials? {
-        passwords.first.map { Credentials(user: text(user), password: $0, more: Array(passwords.dropFirst())) }
+    /// Returns the user and password in two settings, with the further valid passwords in `more`; nil without a password.
+    func credentials(_ user: SettingKey, _ password: SettingKey, more: SettingKey? = nil) -> Credentials? {
+        let passwords: [Secret] = (secret(password).map { [$0] } ?? []) + (more.map(secrets) ?? [])
+        return passwords.first.map { Credentials(user: text(user), password: $0, more: Array(passwords.dropFirst())) }
     }
 
     /// Returns the front end's own allowlist, or the one for all clients.

@@ -145,10 +145,6 @@ package struct WebdisFile {
         entries.append(SettingEntry(key, text: key.type == .secret ? text.secret : text.value, text.source))
     }
 
-    private mutating func add(_ key: SettingKey, _ value: String, _ source: SettingSource) {
-        entries.append(SettingEntry(key, sequence: [.init(text: value, source: source)], source))
-    }
-
     private func source(_ place: YAMLPlace) -> SettingSource { place.inFile(name) }
 
     private mutating func wrong(_ node: YAMLNode, _ key: String, _ message: String) {
@@ -200,13 +196,10 @@ package struct WebdisFile {
 
     private mutating func boolean(_ member: YAMLNode.Entry, _ path: String? = nil) -> Text? {
         guard let text = text(member, path) else { return nil }
-        switch text.value.lowercased() {
-        case "true": return Text(value: "true", variable: nil, source: text.source)
-        case "false": return Text(value: "false", variable: nil, source: text.source)
-        default:
-            wrong(member.value, path ?? member.key, "expected true or false")
-            return nil
-        }
+        let word = text.value.lowercased()
+        if word == "true" || word == "false" { return Text(value: word, variable: nil, source: text.source) }
+        wrong(member.value, path ?? member.key, "expected true or false")
+        return nil
     }
 
     // MARK: Values that need more than one step
@@ -216,13 +209,12 @@ package struct WebdisFile {
         case .null: return
         case .scalar:
             if let text = text(member), !text.value.isEmpty { add(.redisPassword, text) }
-        case .sequence(let nodes):
-            guard nodes.count == 2 else { return wrong(member.value, member.key, "expected a password, or [user, password]") }
+        case .sequence(let nodes) where nodes.count == 2:
             guard let user = text(nodes[0], member.key), let password = text(nodes[1], member.key) else { return }
             guard !password.value.isEmpty else { return wrong(nodes[1], member.key, "the password is empty") }
             add(.redisUser, user)
             add(.redisPassword, password)
-        case .mapping: wrong(member.value, member.key, "expected a password, or [user, password]")
+        case .sequence, .mapping: wrong(member.value, member.key, "expected a password, or [user, password]")
         }
     }
 
@@ -266,9 +258,7 @@ package struct WebdisFile {
             }
         }
         // A bundle replaces a directory of the same certificates. If both are given, the bundle counts.
-        if isEnabled {
-            for (key, text) in found where !entries.contains(where: { $0.key.path == key.path }) { add(key, text) }
-        }
+        for (key, text) in found where !entries.contains(where: { $0.key.path == key.path }) { add(key, text) }
     }
 
     private mutating func readConnectionOptions(_ member: YAMLNode.Entry) {
@@ -306,9 +296,7 @@ package struct WebdisFile {
             let path = "acl." + member.key
             switch member.key {
             case "ip": if let text = text(member, path) { range = self.range(text, member.value, path) }
-            case "http_basic_auth":
-                guard let text = text(member, path) else { continue }
-                login = self.login(text, member.value, path)
+            case "http_basic_auth": if let text = text(member, path) { login = self.login(text, member.value, path) }
             case "enabled" where member.value.content == .null, "disabled" where member.value.content == .null: continue
             case "enabled": allowed = commands(member, path)
             case "disabled": denied = commands(member, path)
@@ -381,16 +369,14 @@ package struct WebdisFile {
             host?.value.hasPrefix("/") == true
             ? Endpoint.unixPrefix + (host?.value ?? "") : Self.place(host?.value ?? "127.0.0.1", port?.value ?? "6379")
         entries.append(SettingEntry(.upstream, text: upstream, host?.source ?? port?.source ?? whole))
-        let address = httpHost?.value ?? "0.0.0.0"
-        add(.httpAddress, Self.place(address, httpPort?.value ?? "7379"), httpHost?.source ?? httpPort?.source ?? whole)
-        entries.append(SettingEntry(.httpDialect, text: "webdis", whole))
-        entries.append(SettingEntry(.listenAddress, text: "off", whole))
-        entries.append(SettingEntry(.httpCORSOrigins, texts: ["*"], whole))
-        entries.append(SettingEntry(.httpETagMax, text: "4gb", whole))
-        entries.append(SettingEntry(.httpCompressionMin, text: "0", whole))
-        entries.append(SettingEntry(.httpMaxHeaders, text: "10000", whole))
-        entries.append(SettingEntry(.httpSubscriptionLinks, text: "16", whole))
-        entries.append(SettingEntry(.failoverHold, text: "250ms", whole))
+        let address = Self.place(httpHost?.value ?? "0.0.0.0", httpPort?.value ?? "7379")
+        let source = httpHost?.source ?? httpPort?.source ?? whole
+        entries.append(SettingEntry(.httpAddress, sequence: [.init(text: address, source: source)], source))
+        let fixed: [(SettingKey, String)] = [
+            (.httpDialect, "webdis"), (.listenAddress, "off"), (.httpCORSOrigins, "*"), (.httpETagMax, "4gb"), (.httpCompressionMin, "0"),
+            (.httpMaxHeaders, "10000"), (.httpSubscriptionLinks, "16"), (.failoverHold, "250ms"),
+        ]
+        entries += fixed.map { SettingEntry($0, text: $1, whole) }
         // WebSockets are off by default in Webdis.
         if !entries.contains(where: { $0.key.path == SettingKey.httpWebSockets.path }) {
             entries.append(SettingEntry(.httpWebSockets, text: "false", whole))

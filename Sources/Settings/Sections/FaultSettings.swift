@@ -105,39 +105,22 @@ extension SettingsFile {
         guard !isList, case .scalar(let text) = member.value.content else {
             return add(member.value.place, path, "expected \(isList ? "a list" : "text"), found \(member.value.kind)")
         }
-        let expected: String
+        var expected: String?
         switch member.key {
         case "type":
-            if let kind = Settings.Fault.Kind(rawValue: text.lowercased()) {
-                fault.kind = kind
-                return
-            }
-            expected = "one of " + Settings.Fault.Kind.allCases.map(\.rawValue).joined(separator: ", ")
-        case "prefix":
-            fault.prefix = text
-            return
-        case "pool":
-            fault.pool = text
-            return
-        case "user":
-            fault.user = text
-            return
-        case "percentage":
-            if let value = Percentage.parse(text) {
-                fault.frequency = value
-                return
-            }
-            expected = "a number from 0 to 100"
+            let kinds = Settings.Fault.Kind.allCases.map(\.rawValue).joined(separator: ", ")
+            if let kind = Settings.Fault.Kind(rawValue: text.lowercased()) { fault.kind = kind } else { expected = "one of \(kinds)" }
+        case "prefix": fault.prefix = text
+        case "pool": fault.pool = text
+        case "user": fault.user = text
+        case "percentage": if let value = Percentage.parse(text) { fault.frequency = value } else { expected = "a number from 0 to 100" }
         case "delay":
-            if let value = Quantity.duration.parse(text), SettingBounds.optionalWait.contains(value) {
-                fault.delayMilliseconds = value
-                return
-            }
-            expected = "a duration such as 100ms"
+            let delay = Quantity.duration.parse(text).flatMap { SettingBounds.optionalWait.contains($0) ? $0 : nil }
+            if let delay { fault.delayMilliseconds = delay } else { expected = "a duration such as 100ms" }
         default:
             let nearest = NearestName.find(member.key, among: ["type", "percentage", "delay", "commands", "prefix", "pool", "user", "addresses"])
-            return add(member.keyPlace, path, "unknown key", suggestion: nearest)
+            add(member.keyPlace, path, "unknown key", suggestion: nearest)
         }
-        add(member.value.place, path, "expected \(expected), found \(QuotedText.message(text))")
+        if let expected { add(member.value.place, path, "expected \(expected), found \(QuotedText.message(text))") }
     }
 }

@@ -2,9 +2,9 @@ extension Settings {
     /// Which pool the keys with a prefix belong to.
     package struct Route: Sendable, Equatable {
         /// Empty for all keys that no other route takes.
-        package var prefix: String
+        package var prefix = ""
         /// Whether the servers know the keys without the prefix.
-        package var removesPrefix: Bool
+        package var removesPrefix = false
         package var pool: String
         /// What the servers know its keys with in front, in braces; empty for nothing.
         package var hashTag = ""
@@ -73,7 +73,7 @@ extension SettingsFile {
     private mutating func readMove(_ node: YAMLNode, _ key: SettingKey) {
         var target: Settings.Route?
         switch node.content {
-        case .scalar(let pool) where !pool.isEmpty: target = Settings.Route(prefix: "", removesPrefix: false, pool: pool)
+        case .scalar(let pool) where !pool.isEmpty: target = Settings.Route(pool: pool)
         case .mapping(let members) where members.allSatisfy({ ["pool", "hash_tag", "standalone"].contains($0.key) }): target = route(node, key.path)
         default: add(node.place, key.path, "expected \(key.type.expectation)")
         }
@@ -114,18 +114,14 @@ extension SettingsFile {
         }
         var mirror = Settings.Mirror(pool: "")
         for member in members {
-            let text = if case .scalar(let text) = member.value.content { text } else { "" }
+            let text = member.value.text ?? ""
             var expected: String?
             switch member.key {
             case "pool": mirror.pool = text
             case "percentage":
                 if let value = Percentage.parse(text) { mirror.frequency = value } else { expected = "a number from 0 to 100" }
-            case "exclude_read_commands", "compare":
-                guard case .boolean(let value)? = try? SettingType.boolean.parse(text) else {
-                    expected = "true or false"
-                    break
-                }
-                if member.key == "compare" { mirror.comparesReplies = value } else { mirror.excludesReads = value }
+            case "exclude_read_commands": if let value = InputText.boolean(text) { mirror.excludesReads = value } else { expected = "true or false" }
+            case "compare": if let value = InputText.boolean(text) { mirror.comparesReplies = value } else { expected = "true or false" }
             default:
                 let nearest = NearestName.find(member.key, among: ["pool", "percentage", "exclude_read_commands", "compare"])
                 add(member.keyPlace, "\(path).\(member.key)", "unknown key", suggestion: nearest)
@@ -142,7 +138,7 @@ extension SettingsFile {
             add(node.place, path, "expected a route such as {prefix: \"user:\", pool: users}, found \(node.kind)")
             return nil
         }
-        var route = Settings.Route(prefix: "", removesPrefix: false, pool: "")
+        var route = Settings.Route(pool: "")
         let errorCount = errors.count
         for member in members {
             if member.key == "mirrors" {
@@ -172,11 +168,8 @@ extension SettingsFile {
                 default: route.isStandalone = value
                 }
             default:
-                let nearest = NearestName.find(
-                    member.key, among: ["prefix", "pool", "remove_prefix", "hash_tag", "standalone", "ignore_case", "mirrors"]
-                ).map {
-                    "\(path).\($0)"
-                }
+                let known = ["prefix", "pool", "remove_prefix", "hash_tag", "standalone", "ignore_case", "mirrors"]
+                let nearest = NearestName.find(member.key, among: known).map { "\(path).\($0)" }
                 add(member.keyPlace, "\(path).\(member.key)", "unknown key", suggestion: nearest)
             }
         }

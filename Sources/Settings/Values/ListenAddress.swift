@@ -18,14 +18,10 @@ package struct ListenAddress: Hashable, Sendable, CustomStringConvertible {
     package init?(_ text: String) {
         let (masterName, place) = Self.parts(text)
         if let masterName { guard MasterName.isValid(masterName) else { return nil } }
-        if place.hasPrefix(Endpoint.unixPrefix) {
-            guard let endpoint = Endpoint(unixPath: String(place.dropFirst(Endpoint.unixPrefix.count))) else { return nil }
-            self.init(masterName: masterName, endpoint: endpoint)
-        } else {
-            guard let endpoint = Endpoint(place, defaultPort: nil) else { return nil }
-            guard endpoint.host.isEmpty || endpoint.host == "localhost" || endpoint.address != nil else { return nil }
-            self.init(masterName: masterName, endpoint: endpoint)
-        }
+        let isSocket = place.hasPrefix(Endpoint.unixPrefix)
+        let endpoint = isSocket ? Endpoint(unixPath: String(place.dropFirst(Endpoint.unixPrefix.count))) : Endpoint(place, defaultPort: nil)
+        guard let endpoint, isSocket || endpoint.host.isEmpty || endpoint.host == "localhost" || endpoint.address != nil else { return nil }
+        self.init(masterName: masterName, endpoint: endpoint)
     }
 
     /// Splits `text` at the first `=`. The path of a Unix socket may contain that character too.

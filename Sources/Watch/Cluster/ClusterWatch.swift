@@ -12,7 +12,7 @@ import Servers
 /// Every node is asked, and believed only about itself (``SlotClaims``). ``ClusterPolling`` says when.
 ///
 ///     a slot has a new owner ──▶ former owners without slots get nothing more ──▶ every loop gets the new map ──▶ their links are cut
-final class ClusterWatch: PoolWatch, MasterFinder {
+final class ClusterWatch: PublishingWatch, MasterFinder {
     /// How often the seeds' names are resolved.
     private static let resolveMilliseconds = 2000
     /// How long after a slot has left a master the next one is expected to follow.
@@ -41,7 +41,7 @@ final class ClusterWatch: PoolWatch, MasterFinder {
     private var holdTime = HoldTime()
     /// When an owner of slots answered last.
     private var ownerAnsweredAt = 0
-    private(set) var topology: Topology
+    var topology: Topology
     /// The id of the master through which channels go. It stays as long as it answers, because clients have to follow.
     private var channelMaster: String?
     /// Whether the loops still use the map of the watch that a reload has ended. A part of the map in its place would end scans and move channels.
@@ -156,11 +156,6 @@ final class ClusterWatch: PoolWatch, MasterFinder {
         let masters = timer == nil ? [] : masterIDs.compactMap(node).filter { $0.isAnswering && $0.state.isAnswering }
         mapChecks.add(masters.map(\.endpoint), isAsked: { nodes[$0]?.interest?.isAsked == true }, done)
         for master in masters { master.interest?.ask() }
-    }
-
-    func pause(_ isPaused: Bool) {
-        topology.isPaused = isPaused
-        context.publishPause(topology)
     }
 
     func failOver(isForced: Bool, _ done: @escaping (FailoverOutcome) -> Void) {

@@ -90,8 +90,7 @@ final class ServerConnection<Questions: ServerQuestions>: ReconnectingStreamDele
     func close() {
         answered = nil
         endRound()
-        stream?.close()
-        stream = nil
+        stream.take()?.close()
     }
 
     private func endRound() { (deadline, askedAt) = (nil, nil) }

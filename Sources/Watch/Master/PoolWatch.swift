@@ -34,3 +34,20 @@ extension PoolWatch {
 extension PoolWatch where Self: MasterFinder {
     package var finder: (any MasterFinder)? { self }
 }
+
+/// A watch that publishes its topology through the context of its pool.
+protocol PublishingWatch: PoolWatch {
+    var context: WatchContext { get }
+    var topology: Topology { get set }
+}
+
+extension PublishingWatch {
+    func pause(_ isPaused: Bool) {
+        topology.isPaused = isPaused
+        let published: Topology = topology
+        // Clients that have waited for longer than a failover may take must not see the end of the pause before the route is open.
+        if !isPaused { context.routes.facts.isPaused = false }
+        context.publish(published)
+        if isPaused { context.routes.facts.isPaused = true }
+    }
+}

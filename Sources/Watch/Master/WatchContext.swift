@@ -69,12 +69,4 @@ package final class WatchContext: ServerContext {
     }
 
     func publish(_ topology: Topology) { events.topologyChanged(topology, ofPool: pool) }
-
-    /// Publishes that an operator has paused or resumed the commands, and makes them wait or go on.
-    func publishPause(_ topology: Topology) {
-        // Clients that have waited for longer than a failover may take must not see the end of the pause before the route is open.
-        if !topology.isPaused { routes.facts.isPaused = false }
-        publish(topology)
-        if topology.isPaused { routes.facts.isPaused = true }
-    }
 }

@@ -12,7 +12,7 @@ final class RepeatedQuestion {
     /// Is set before the next command.
     var clientName: String?
 
-    init(_ context: WatchContext, _ server: Endpoint, serverName: String? = nil) {
+    init(_ context: WatchContext, _ server: Endpoint) {
         let questions = ScriptedQuestions { [unowned self] isConnectionNew in
             let needsName = exchange(&sentName, with: clientName) != clientName || isConnectionNew
             let naming = needsName && !context.isReadOnly ? clientName.map { [ScriptedQuestions.line("CLIENT", "SETNAME", $0)] } : nil
@@ -24,7 +24,7 @@ final class RepeatedQuestion {
             // The receiver may ask again or close the connection, which must not happen within its callback.
             context.loop.atTurnEnd { [self, reply, isAwaited = answered != nil] in if isAwaited { answered.take()?(reply) } }
         }
-        if let serverName { connection?.serverName = serverName }
+        if let serverName = context.observers.serverName(of: server) { connection?.serverName = serverName }
     }
 
     /// Does nothing while a command is unanswered. A lost connection is answered as an error.

@@ -14,9 +14,7 @@ final class TargetKeySearch {
 
     init(_ target: WatchedPool, masters: Set<Endpoint>, _ placement: KeyPlacement, ended: @escaping () -> Void) {
         self.ended = ended
-        for server in masters {
-            questions[server] = RepeatedQuestion(target.context, server, serverName: target.context.observers.serverName(of: server))
-        }
+        for server in masters { questions[server] = RepeatedQuestion(target.context, server) }
         for server in masters { proceed(KeySearch(placement, ignoring: Marker.prefix), at: server) }
     }
 

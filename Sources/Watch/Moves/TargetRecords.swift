@@ -89,9 +89,6 @@ final class TargetRecords {
             questions.removeValue(forKey: server)?.close()
             replies[server] = nil
         }
-        for server in masters where questions[server] == nil {
-            let serverName = target.context.observers.serverName(of: server)
-            questions[server] = RepeatedQuestion(target.context, server, serverName: serverName)
-        }
+        for server in masters where questions[server] == nil { questions[server] = RepeatedQuestion(target.context, server) }
     }
 }

@@ -13,13 +13,13 @@ import Servers
 ///
 ///     unknown ──answers──▶ serving ──becomes a replica──▶ held ──a master answers──▶ serving
 ///                                                          └──timed out──▶ serving, although it is a replica
-final class FixedUpstream: PoolWatch, MasterFinder {
+final class FixedUpstream: PublishingWatch, MasterFinder {
     /// How often names are resolved again.
     private static let lookupMilliseconds = 5000
     /// The longest wait for another master at a numeric address; see ``patienceMilliseconds(with:)``.
     private static let addressPatienceMilliseconds = 2000
 
-    private let context: WatchContext
+    let context: WatchContext
     private let servers: [Endpoint]
     private var monitors: [Endpoint: ServerInterest] = [:]
     private var log: UpstreamLog
@@ -34,7 +34,7 @@ final class FixedUpstream: PoolWatch, MasterFinder {
     private var wasMaster = false
     /// Since when it has reported being a replica instead.
     private var replicaSince: Int?
-    private(set) var topology: Topology
+    var topology: Topology
     var isAnswering: Bool { current.map { state(of: $0).isServing && (role(of: $0) != nil || isDoubted) } ?? false }
 
     init(_ context: WatchContext, _ endpoints: [Endpoint], name: String) {
@@ -81,11 +81,6 @@ final class FixedUpstream: PoolWatch, MasterFinder {
 
     /// Reconnects to servers whose names have new addresses.
     private func lookUp() { for server in servers { monitors[server]?.observer.checkAddress() } }
-
-    func pause(_ isPaused: Bool) {
-        topology.isPaused = isPaused
-        context.publishPause(topology)
-    }
 
     /// Commands wait until a master has answered, at the current address of the name.
     func masterDoubted(_ reason: String) {

@@ -67,11 +67,13 @@ final class ReplicaWatch {
     /// Ends the questions. Reads go to the masters from then on.
     func stop() {
         timer = nil
-        for (pool, group) in groups {
-            for server in group.servers.keys { remove(server, from: group) }
-            context.events.readServersChanged(nil, ofPool: pool)
-        }
-        groups = [:]
+        groups.values.forEach(drop)
+    }
+
+    private func drop(_ group: Group) {
+        for server in group.servers.keys { remove(server, from: group) }
+        groups[group.pool] = nil
+        context.events.readServersChanged(nil, ofPool: group.pool)
     }
 
     private func remove(_ endpoint: Endpoint, from group: Group) {
@@ -109,11 +111,7 @@ final class ReplicaWatch {
             }
             publish(group)
         }
-        for (pool, group) in groups where !known.contains(where: { $0.pool == pool }) {
-            for server in group.servers.keys { remove(server, from: group) }
-            groups[pool] = nil
-            context.events.readServersChanged(nil, ofPool: pool)
-        }
+        for (pool, group) in groups where !known.contains(where: { $0.pool == pool }) { drop(group) }
     }
 
     private func add(_ endpoint: Endpoint, to group: Group) {

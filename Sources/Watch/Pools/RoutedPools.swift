@@ -7,11 +7,11 @@ import Settings
 
 /// The "watch" of a pool that stands for others, each with some of the keys. There is nothing to find: the routes are settings, and each
 /// of the other pools has a watch of its own.
-final class RoutedPools: PoolWatch {
-    private let context: WatchContext
+final class RoutedPools: PublishingWatch {
+    let context: WatchContext
     private let configured: RoutingRules
     private(set) var routing: RoutingRules?
-    private(set) var topology: Topology
+    var topology: Topology
 
     /// - Parameter pools: the index of each pool by its name.
     init(_ context: WatchContext, _ routes: [Settings.Route], _ faults: [Settings.Fault], name: String, pools: [String: Int]) {
@@ -39,11 +39,6 @@ final class RoutedPools: PoolWatch {
         routing = isOn ? configured : configured.withoutFaults
         context.events.routingChanged()
         return true
-    }
-
-    func pause(_ isPaused: Bool) {
-        topology.isPaused = isPaused
-        context.publishPause(topology)
     }
 
     func failOver(isForced: Bool, _ done: @escaping (FailoverOutcome) -> Void) {

@@ -20,18 +20,16 @@ final class HelloConnection: ReconnectingStreamDelegate {
     init(_ context: WatchContext, _ server: Endpoint, helloReceived: @escaping (SentinelHello) -> Void) {
         self.context = context
         self.helloReceived = helloReceived
-        let stream = ReconnectingStream(
+        stream = ReconnectingStream(
             context, to: .name(server, isUrgent: false), peer: "server",
             backoff: ReconnectBackoff(minMilliseconds: 50, maxMilliseconds: 1000), silenceLimitMilliseconds: context.patienceMilliseconds,
             options: { context.redisConnectOptions(serverName: server.host) }, delegate: self)
-        self.stream = stream
-        stream.connect()
+        stream?.connect()
     }
 
     func close() {
         pingTimer = nil
-        stream?.close()
-        stream = nil
+        stream.take()?.close()
     }
 
     func streamOpened(_ stream: ReconnectingStream) {

@@ -32,8 +32,5 @@ final class HelloListeners {
 
     func forget(_ server: Endpoint) { connections.removeValue(forKey: server)?.close() }
 
-    func close() {
-        for connection in connections.values { connection.close() }
-        connections = [:]
-    }
+    func close() { connections.keys.forEach(forget) }
 }

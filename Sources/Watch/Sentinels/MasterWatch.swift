@@ -9,7 +9,7 @@ import Servers
 
 /// Watches one monitored master. Passes what sentinels and servers say to the ``MasterAgreement`` and the ``HoldPolicy``, and
 /// carries out what they decide.
-final class MasterWatch: PoolWatch, MasterFinder {
+final class MasterWatch: PublishingWatch, MasterFinder {
     /// How often time limits are checked, in milliseconds.
     private static let tickMilliseconds = 50
     /// A master that has not answered for this long counts as having denied its role, in case a majority names an older one.
@@ -230,10 +230,7 @@ final class MasterWatch: PoolWatch, MasterFinder {
         candidate.ask()
     }
 
-    private func closeProbes() {
-        for probe in probes.values { probe.cancel() }
-        probes = [:]
-    }
+    private func closeProbes() { for probe in exchange(&probes, with: [:]).values { probe.cancel() } }
 
     private func candidateObserved(_ claim: MasterClaim, _ event: ServerInterest.Event) {
         var isMaster = false
@@ -366,17 +363,9 @@ final class MasterWatch: PoolWatch, MasterFinder {
 
     var leadPanel: SentinelPanel? { changes.leader?.lastPanel }
 
-    func surveyLead(_ done: @escaping () -> Void) {
-        guard let leader = changes.leader else { return done() }
-        leader.survey(done)
-    }
+    func surveyLead(_ done: @escaping () -> Void) { if let leader = changes.leader { leader.survey(done) } else { done() } }
 
     func failOver(isForced: Bool, _ done: @escaping (FailoverOutcome) -> Void) { changes.failOver(isForced: isForced, done) }
-
-    func pause(_ isPaused: Bool) {
-        topology.isPaused = isPaused
-        context.publishPause(topology)
-    }
 
     // MARK: Decisions
 
@@ -515,8 +504,6 @@ final class MasterWatch: PoolWatch, MasterFinder {
             if let ahead = role?.offset, let offset = role?.replicaOffsets[replica.endpoint] { replica.lagBytes = ahead - min(ahead, offset) }
             return replica
         }
-        guard topology != published else { return }
-        published = topology
-        context.publish(topology)
+        if exchange(&published, with: topology) != topology { context.publish(topology) }
     }
 }

@@ -145,10 +145,8 @@ final class SentinelConnection {
 
     func stop() {
         poll = nil
-        query?.close()
-        subscription?.close()
-        query = nil
-        subscription = nil
+        query.take()?.close()
+        subscription.take()?.close()
         hasSubscription = false
         exchanges.endAll()
         fitnessChecked(false)
@@ -189,10 +187,7 @@ final class SentinelConnection {
 
     private func fitnessChecked(_ isFit: Bool) { for done in exchange(&fitnessWaiters, with: []) { done(isFit) } }
 
-    private func failoverEnded(_ refusal: ServerFailure?) {
-        let done = failoverAnswered.take()
-        done?(refusal)
-    }
+    private func failoverEnded(_ refusal: ServerFailure?) { failoverAnswered.take()?(refusal) }
 
     private func schedulePoll() {
         let interval = context.settings.sentinel.pollIntervalMilliseconds

@@ -41,8 +41,7 @@ final class SentinelSeeds {
     init(_ context: WatchContext, resolved: @escaping (_ entry: Endpoint, _ newError: IOError?) -> Void) {
         self.context = context
         self.resolved = resolved
-        var seen: Set<Endpoint> = []
-        entries = context.settings.sentinel.addresses.filter { seen.insert($0).inserted }
+        entries = context.settings.sentinel.addresses.distinct
     }
 
     func start() { entries.forEach(resolve) }

@@ -34,9 +34,8 @@ struct DemoCommand: ParsableCommand {
 
     func run() throws {
         guard RedisProgram.isInstalled else {
-            StandardStreams.writeError(
+            throw ExitCode.failure.saying(
                 "demo: \(RedisProgram.name) is not found. Install it (apt install redis-tools), or name it in the variable REDIS_SERVER.\n")
-            throw ExitCode(1)
         }
         TerminationSignals.block()
         // A new master needs a replica for confirmed writes.
@@ -55,8 +54,7 @@ struct DemoCommand: ParsableCommand {
         } catch is DemoInterrupted {
             throw ExitCode(130)
         } catch {
-            StandardStreams.writeError("demo: \(error)\n")
-            throw ExitCode(1)
+            throw ExitCode.failure.saying("demo: \(error)\n")
         }
     }
 }

@@ -41,9 +41,7 @@ extension LocalCluster: DemoServers {
               Move it:  \(CommandLine.arguments.first ?? "mastergate") failover --admin 127.0.0.1:\(proxy.adminPort)
             """
     }
-}
 
-extension LocalCluster {
     private func killCommand(_ server: Node) -> String { "kill -9 \(server.process?.processID ?? 0)" }
 
     func revive() -> String? {

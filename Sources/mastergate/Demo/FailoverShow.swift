@@ -79,10 +79,7 @@ struct FailoverWatch {
         let end = MonotonicClock.nowMicroseconds() + seconds * 1_000_000
         while MonotonicClock.nowMicroseconds() < end {
             try turn()
-            if isResumed {
-                try writeFor(milliseconds: 1500)
-                return
-            }
+            if isResumed { return try writeFor(milliseconds: 1500) }
         }
         throw IOError("failover", detail: "no write was acknowledged within \(seconds) s")
     }

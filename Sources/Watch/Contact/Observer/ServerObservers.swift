@@ -27,10 +27,5 @@ package final class ServerObservers {
     /// Returns the name that the certificate of an observed server must carry.
     func serverName(of server: Endpoint) -> String? { observers[server]?.serverName }
 
-    func closeUnused() {
-        for (server, observer) in observers where observer.isUnused {
-            observer.close()
-            observers[server] = nil
-        }
-    }
+    func closeUnused() { for (server, observer) in observers where observer.isUnused { observers.removeValue(forKey: server)?.close() } }
 }

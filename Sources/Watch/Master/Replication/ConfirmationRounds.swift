@@ -23,6 +23,15 @@ final class ConfirmationRounds {
         var time: Int?
         /// Whether the master could not read the marker in this round, and will be able to later.
         var isPostponed = false
+
+        /// Tells its loop that the round is confirmed, or that the marker expires at `time`.
+        func answer(time: Int?, through events: any WatchEvents) {
+            switch request {
+            case .round(let ticket, let generation): events.tell(loop: loop, .confirmed(ticket: ticket, generation: generation), ofPool: pool)
+            case .settle(let ticket, _, _, _): events.tell(loop: loop, .settled(ticket: ticket, time: time), ofPool: pool)
+            case .acknowledged, .markerRefused: break
+            }
+        }
     }
 
     private static let waitMilliseconds = 100
@@ -124,12 +133,11 @@ final class ConfirmationRounds {
         let count = write.isEmpty ? Int(Int32.max) : roster.inStep.count
         let limit = write.isEmpty ? 1 : min(patience, max(1, context.settings.redis.probeTimeoutMilliseconds / 2))
         waitLimit = limit
-        let lines: ScriptedQuestions.Script = write.map { command in
-            let answered: ScriptedQuestions.Question = { [unowned self] in
+        let lines: ScriptedQuestions.Script = write.flatMap { command in
+            ScriptedQuestions.lines([command]) { [unowned self] in
                 prompt.answered($0, now: now)
                 if command[0] != "EVAL" { note($0, to: command[0]) }
             }
-            return (answered, [OwnCommand.spelled(command[0])] + command.dropFirst())
         }
         return lines + [
             ScriptedQuestions.line("ROLE") { [unowned self] in goal = MasterOffsets.offset(in: $0) },
@@ -174,14 +182,13 @@ final class ConfirmationRounds {
         let key = markerTag.map { Marker(name: name, tag: $0, database: 0).key }
         let commands =
             [["CLIENT", "KILL", "ID", "\(Int64.max)"], ["SELECT", "0"], ["WAIT", "0", "1"]] + (key.map { [["PEXPIRETIME", $0]] } ?? [])
-        return commands.map { command in
+        return commands.flatMap { command in
             // A server that lacks a command is reported by its version.
-            let answered: ScriptedQuestions.Question = { [unowned self] in
+            ScriptedQuestions.lines([command]) { [unowned self] in
                 if $0.errorText?.hasPrefix("ERR unknown") != true || command[0] == "CLIENT" || command[0] == "WAIT" {
                     note($0, to: command[0] == "CLIENT" ? "CLIENT KILL" : command[0])
                 }
             }
-            return (answered, [OwnCommand.spelled(command[0])] + command.dropFirst())
         }
     }
 
@@ -218,13 +225,8 @@ final class ConfirmationRounds {
                 takenCount = max(0, takenCount - 1)
                 return true
             }
-            switch one.request {
-            case .round(let ticket, let generation):
-                acknowledged = goal
-                context.events.tell(loop: one.loop, .confirmed(ticket: ticket, generation: generation), ofPool: one.pool)
-            case .settle(let ticket, _, _, _): context.events.tell(loop: one.loop, .settled(ticket: ticket, time: one.time), ofPool: one.pool)
-            case .acknowledged, .markerRefused: break
-            }
+            if case .round = one.request { acknowledged = goal }
+            one.answer(time: one.time, through: context.events)
             takenCount -= 1
             return true
         }

@@ -204,17 +204,7 @@ package final class ReplicationWatch {
         // A loop waits for its round until its links are cut, so only one for links that will be may go unanswered.
         let asked = all.filter { if case .round(_, let generation) = $0.request { generation == place?.generation && !hasEnded } else { true } }
         if let successor { return successor.add(asked) }
-        guard !isRetired, !hasMoved else {
-            for one in asked {
-                if case .round(let ticket, let generation) = one.request {
-                    context.events.tell(loop: one.loop, .confirmed(ticket: ticket, generation: generation), ofPool: one.pool)
-                }
-                if case .settle(let ticket, _, _, _) = one.request {
-                    context.events.tell(loop: one.loop, .settled(ticket: ticket, time: nil), ofPool: one.pool)
-                }
-            }
-            return
-        }
+        guard !isRetired, !hasMoved else { return asked.forEach { $0.answer(time: nil, through: context.events) } }
         rounds.add(asked)
         if isIdentified { connection?.ask() }
     }
@@ -281,10 +271,8 @@ package final class ReplicationWatch {
         if !isIdentified {
             guard report.topics.contains(.information) else { return ask(after: 0) }
             identify(report.information)
-        } else if report.information.isUsableMaster {
-            note(report.information, report.information.sample)
         } else {
-            surveyPause = context.settings.redis.probeIntervalMilliseconds
+            noteIfUsable(report.information)
         }
         let needsSurveys = reportsLosses || admission.isOn || goodReplicasDueAt > now || replicasMin < 0
         interest?.intervalMilliseconds = isIdentified && needsSurveys ? surveyPause : nil
@@ -357,11 +345,7 @@ package final class ReplicationWatch {
         let silent = rounds.isIdle ? survey?.replication?.silentReplicas ?? [] : []
         let acknowledged = rounds.ended(beganAt: beganAt, silent: silent, arbiter, limit: limit)
         if let acknowledged { history.acknowledged(upTo: acknowledged, wallMilliseconds: MonotonicClock.wallMilliseconds()) }
-        if let survey, survey.isUsableMaster {
-            note(survey, survey.sample)
-        } else if survey != nil {
-            surveyPause = context.settings.redis.probeIntervalMilliseconds
-        }
+        if let survey { noteIfUsable(survey) }
         if rounds.isMaster, let offset = rounds.roster.inStep.confirmedOffset ?? acknowledged { admission.streamAdvanced(to: offset, of: history.id) }
         if survey != nil || concerns.isBlind { updateConcerns() }
         publish()
@@ -428,6 +412,10 @@ package final class ReplicationWatch {
         isIdentified = true
         publish()
         connection?.ask()
+    }
+
+    private func noteIfUsable(_ survey: ServerInformation) {
+        if survey.isUsableMaster { note(survey, survey.sample) } else { surveyPause = context.settings.redis.probeIntervalMilliseconds }
     }
 
     private func note(_ survey: ServerInformation, _ sample: ReplicationHistory.Sample) {

@@ -31,8 +31,10 @@ final class OutgoingMaster {
         pauseAnswered = done
         isPaused = true
         let pause = ScriptedQuestions.line("CLIENT", "PAUSE", "\(milliseconds)", "WRITE") { [self] in
-            if $0.errorText != nil { isPaused = false }
-            warn(of: $0, "writes that bypass this instance can be lost in the failover: the master cannot be paused")
+            guard let error = $0.errorText else { return }
+            isPaused = false
+            context.log.warning(
+                "writes that bypass this instance can be lost in the failover: the master cannot be paused", metadata: ["error": "\(error)"])
         }
         master?.commands = [pause]
         master?.ask()
@@ -79,9 +81,5 @@ final class OutgoingMaster {
         if case .answered = event, master.isWaiting || !master.commands.isEmpty { return master.ask() }
         master.commands = []
         self.master.take()?.cancel()
-    }
-
-    private func warn(of reply: ReplyValue, _ words: String) {
-        if let error = reply.errorText { context.log.warning("\(words)", metadata: ["error": "\(error)"]) }
     }
 }
