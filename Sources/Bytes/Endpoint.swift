@@ -80,13 +80,8 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
 
     /// Returns the port that 1 to 5 digits spell; nil for 0 and anything else.
     private static func port(_ digits: ArraySlice<UInt8>) -> UInt16? {
-        guard (1...5).contains(digits.count) else { return nil }
-        var value: UInt32 = 0
-        for digit in digits {
-            guard ASCII.isDigit(digit) else { return nil }
-            value = value &* 10 &+ UInt32(digit &- ASCII.zero)
-        }
-        return value == 0 ? nil : UInt16(exactly: value)
+        guard (1...5).contains(digits.count), digits.allSatisfy(ASCII.isDigit) else { return nil }
+        return UInt16(String(decoding: digits, as: UTF8.self)).flatMap { $0 == 0 ? nil : $0 }
     }
 
     /// Returns whether `text` is an IPv6 address, with or without a zone (`fe80::1%eth0`).
@@ -98,13 +93,5 @@ public struct Endpoint: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Returns whether `byte` may appear in a host name: visible ASCII without the delimiters of URLs, lists and brackets.
-    private static func isHostByte(_ byte: UInt8) -> Bool {
-        guard byte > ASCII.space, byte < 0x7F else { return false }
-        switch byte {
-        case UInt8(ascii: "["), UInt8(ascii: "]"), UInt8(ascii: "/"), UInt8(ascii: ","), UInt8(ascii: "@"),
-            UInt8(ascii: "="), UInt8(ascii: "\""), UInt8(ascii: "'"), UInt8(ascii: "\\"), UInt8(ascii: "#"):
-            return false
-        default: return true
-        }
-    }
+    private static func isHostByte(_ byte: UInt8) -> Bool { byte > ASCII.space && byte < 0x7F && !"[]/,@=\"'\\#".utf8.contains(byte) }
 }

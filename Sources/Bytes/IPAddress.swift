@@ -66,13 +66,10 @@ public struct IPAddress: Hashable, Sendable, CustomStringConvertible {
 
     /// The address in network order: 4 or 16 bytes.
     public var bytes: [UInt8] {
-        var result: [UInt8] = []
-        result.reserveCapacity(family.bitCount / 8)
-        for index in 0..<(family.bitCount / 8) {
+        (0..<(family.bitCount / 8)).map { index in
             let word = index < 8 ? high : low
-            result.append(UInt8(truncatingIfNeeded: word >> UInt64((7 - index % 8) * 8)))
+            return UInt8(truncatingIfNeeded: word >> UInt64((7 - index % 8) * 8))
         }
-        return result
     }
 
     /// Whether it is a loopback address: 127.0.0.0/8 or ::1.

@@ -1,4 +1,3 @@
-import Bytes
 import RESP
 
 /// Which reads are answered from memory, and within which bounds.
@@ -31,9 +30,7 @@ public struct CachedKeys: Sendable, Equatable {
     public var trackingRequest: [UInt8] {
         var request = ["CLIENT", "TRACKING", "ON", "BCAST"].map { Array($0.utf8) }
         for prefix in patterns.prefixes where !prefix.isEmpty { request += [Array("PREFIX".utf8), prefix] }
-        var bytes: [UInt8] = []
-        CommandWriter.append(request, to: &bytes)
-        return bytes
+        return CommandWriter.encode(request)
     }
 
     /// Returns whether the first argument of a request is one of the keys.

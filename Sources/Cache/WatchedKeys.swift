@@ -1,4 +1,3 @@
-import Bytes
 import RESP
 
 /// The keys of all caches of a loop, and which of them a request may change.

@@ -18,7 +18,7 @@ public struct PresentedCluster {
         var hash: UInt64 = 0xCBF2_9CE4_8422_2325
         for byte in "\(host):\(port)".utf8 { hash = (hash ^ UInt64(byte)) &* 0x0000_0100_0000_01B3 }
         let digits = String(hash, radix: 16)
-        return String((digits + digits + digits).prefix(40)).padding(to: 40)
+        return String((digits + digits + digits + String(repeating: "0", count: 40)).prefix(40))
     }
 
     /// Returns the reply to CLUSTER, READONLY, READWRITE or ASKING.
@@ -56,9 +56,4 @@ public struct PresentedCluster {
         default: return .error("ERR this port presents itself as a cluster of one node, which cannot be changed")
         }
     }
-}
-
-extension String {
-    /// Returns the text with zeros at its end, up to `count` characters.
-    fileprivate func padding(to count: Int) -> String { self + String(repeating: "0", count: max(0, count - self.count)) }
 }

@@ -1,5 +1,6 @@
 import Bytes
 import HTTP1
+import RESP
 import Rendering
 
 /// What to do with a request.
@@ -279,17 +280,10 @@ public struct GatewayRouter {
     }
 
     /// Returns whether the method is registered or known to Webdis. Other methods get a 501 (RFC 9110, section 15.6.2).
-    @inline(never) private static func isKnown(_ method: Span<UInt8>) -> Bool {
-        switch method.count {
-        case 4: method.spells("COPY") || method.spells("LOCK") || method.spells("MOVE")
-        case 5: method.spells("TRACE") || method.spells("MKCOL") || method.spells("MERGE")
-        case 6: method.spells("UNLOCK") || method.spells("REPORT") || method.spells("NOTIFY")
-        case 7: method.spells("CONNECT")
-        case 8: method.spells("PROPFIND") || method.spells("CHECKOUT") || method.spells("M-SEARCH")
-        case 9: method.spells("PROPPATCH") || method.spells("SUBSCRIBE")
-        case 10: method.spells("MKACTIVITY")
-        case 11: method.spells("UNSUBSCRIBE")
-        default: false
-        }
-    }
+    @inline(never) private static func isKnown(_ method: Span<UInt8>) -> Bool { otherMethods.contains { method.spells($0) } }
+
+    private static let otherMethods: [StaticString] = [
+        "COPY", "LOCK", "MOVE", "TRACE", "MKCOL", "MERGE", "UNLOCK", "REPORT", "NOTIFY", "CONNECT", "PROPFIND", "CHECKOUT", "M-SEARCH", "PROPPATCH",
+        "SUBSCRIBE", "MKACTIVITY", "UNSUBSCRIBE",
+    ]
 }

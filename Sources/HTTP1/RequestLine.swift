@@ -22,7 +22,6 @@ extension RequestHead {
         let skipsSpaces = leniency.contains(.extraSpaces)
         var targetStart = index &+ 1
         while skipsSpaces, targetStart < line.upperBound, bytes[targetStart] == ASCII.space { targetStart &+= 1 }
-        index = targetStart
         index = FieldSyntax.targetEnd(in: bytes, targetStart..<line.upperBound)
         target = targetStart..<index
         guard !target.isEmpty else { return .badRequest("the request target is missing or starts with an invalid byte") }

@@ -46,7 +46,6 @@ package final class GatewayTrial: StreamCarrier {
 
     private func end() {
         (socket, deadline) = (nil, nil)
-        guard let done = done.take() else { return }
-        done(response)
+        done.take()?(response)
     }
 }

@@ -31,8 +31,7 @@ package struct StructuredLogHandler: LogHandler {
     }
 
     package func log(event: LogEvent) {
-        var fields = metadata.merging(event.metadata ?? [:]) { $1 }.map { ($0.key, "\($0.value)") }
-        fields.sort { $0.0 < $1.0 }
+        let fields = metadata.merging(event.metadata ?? [:]) { $1 }.map { ($0.key, "\($0.value)") }.sorted { $0.0 < $1.0 }
         if event.level >= .warning, let problems {
             let words = fields.map { " \($0.0)=\(Self.quoted($0.1))" }.joined()
             problems.add(VisibleText.escaped("\(event.level): \(event.message)\(words)"), now: MonotonicClock.wallMilliseconds())

@@ -32,12 +32,8 @@ package enum Server {
         defer { writer.flush(milliseconds: lastLinesMilliseconds) }
         if settings.identity.isDaemon, let file { CrashReport.redirect(to: file) }
         // The successor of a background process is in the background already.
-        if settings.identity.isDaemon, !InheritedSockets.haveBeenLeftByPredecessor {
-            let background = try BackgroundProcess()
-            try serve(configuration, file, log, version) { background.becameReady() }
-        } else {
-            try serve(configuration, file, log, version) {}
-        }
+        let background = settings.identity.isDaemon && !InheritedSockets.haveBeenLeftByPredecessor ? try BackgroundProcess() : nil
+        try serve(configuration, file, log, version) { background?.becameReady() }
     }
 
     /// Returns nil for standard error. Webdis logs there if its file cannot be opened.
@@ -311,7 +307,7 @@ private final class ServerLife {
     private func startSuccessor(_ done: @escaping (Upgrade.Outcome) -> Void) {
         if let upgradeObstacle { return upgrade.fail(upgradeObstacle, done) }
         control.tenure = .handingOver
-        let sockets = fronts.map(\.socket) + (admin?.sockets ?? []) + (sentinelFront?.sockets ?? [])
+        let sockets = fronts.map(\.socket) + ((admin?.listeners ?? []) + (sentinelFront?.listeners ?? [])).map(\.socket)
         upgrade.begin(loop, sockets, Destinations(configuration.written.settings)) { [unowned self] outcome in
             switch outcome {
             case .serves(let processID, let channel):

@@ -10,9 +10,7 @@ public enum RequestArguments {
         var arguments: [[UInt8]] = []
         for _ in 0..<count {
             guard case .bulkString(let range)? = reader.next(in: request) else { return arguments }
-            var argument: [UInt8] = []
-            argument.append(request, in: range)
-            arguments.append(argument)
+            arguments.append([UInt8](request.extracting(range)))
         }
         return arguments
     }

@@ -22,10 +22,10 @@ public struct RepeatedFields {
             guard case .bulkString(let name)? = reader.nextValue(in: bytes, depth: 4),
                 case .bulkString(let value)? = reader.nextValue(in: bytes, depth: 4)
             else { return nil }
-            if let place = isFew ? place(of: name, in: bytes) : places[Self.copy(name, of: bytes)] {
+            if let place = isFew ? place(of: name, in: bytes) : places[[UInt8](bytes.extracting(name))] {
                 fields[place].values.append(value)
             } else {
-                if !isFew { places[Self.copy(name, of: bytes)] = fields.count }
+                if !isFew { places[[UInt8](bytes.extracting(name))] = fields.count }
                 fields.append(Field(name: name, values: [value]))
             }
         }
@@ -38,10 +38,6 @@ public struct RepeatedFields {
     private func place(of name: Range<Int>, in bytes: Span<UInt8>) -> Int? {
         for (index, field) in fields.enumerated() where bytes.extracting(field.name).isEqual(to: bytes.extracting(name)) { return index }
         return nil
-    }
-
-    private static func copy(_ range: Range<Int>, of bytes: Span<UInt8>) -> [UInt8] {
-        return [UInt8](bytes.extracting(range))
     }
 
     /// Appends the fields as a JSON object. `string` writes each text.

@@ -35,8 +35,7 @@ public enum WebSocketHandshake {
     ///
     /// - Parameter sha1: returns the SHA-1 of its argument.
     public static func appendAcceptance(of key: Span<UInt8>, sha1: (Span<UInt8>) -> [UInt8], to output: inout [UInt8]) {
-        var text: [UInt8] = []
-        text.append(key)
+        var text = [UInt8](key)
         text.append(magic)
         output.append("HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: " as StaticString)
         Base64.append(sha1(text.span).span, to: &output)

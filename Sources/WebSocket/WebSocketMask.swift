@@ -1,5 +1,3 @@
-import Bytes
-
 /// Unmasking of a client's payload (RFC 6455, section 5.3).
 enum WebSocketMask {
     /// Appends `bytes` unmasked, eight at a time.

@@ -23,25 +23,18 @@ public struct SocketAddress: Sendable, Hashable, CustomStringConvertible {
     /// Reads an address filled in by the kernel or the resolver; nil unless it is IPv4, IPv6 or Unix. A peer over a Unix socket
     /// stays unnamed, whatever path it is bound to.
     init?(_ storage: sockaddr_storage) {
-        let family = Int32(storage.ss_family)
-        let parsed: Place? = withUnsafeBytes(of: storage) { bytes in
-            switch family {
-            case AF_INET:
-                let address = bytes.loadUnaligned(as: sockaddr_in.self)
-                return withUnsafeBytes(of: address.sin_addr) { raw in
-                    IPAddress(bytes: Array(raw).span).map { .internet($0, port: UInt16(bigEndian: address.sin_port)) }
-                }
-            case AF_INET6:
-                let address = bytes.loadUnaligned(as: sockaddr_in6.self)
-                return withUnsafeBytes(of: address.sin6_addr) { raw in
-                    IPAddress(bytes: Array(raw).span).map { .internet($0, port: UInt16(bigEndian: address.sin6_port)) }
-                }
-            case AF_UNIX: return .unix(path: "")
-            default: return nil
-            }
+        switch Int32(storage.ss_family) {
+        case AF_INET:
+            let address = withUnsafeBytes(of: storage) { $0.loadUnaligned(as: sockaddr_in.self) }
+            guard let ip = withUnsafeBytes(of: address.sin_addr, { IPAddress(bytes: Array($0).span) }) else { return nil }
+            place = .internet(ip, port: UInt16(bigEndian: address.sin_port))
+        case AF_INET6:
+            let address = withUnsafeBytes(of: storage) { $0.loadUnaligned(as: sockaddr_in6.self) }
+            guard let ip = withUnsafeBytes(of: address.sin6_addr, { IPAddress(bytes: Array($0).span) }) else { return nil }
+            place = .internet(ip, port: UInt16(bigEndian: address.sin6_port))
+        case AF_UNIX: place = .unix(path: "")
+        default: return nil
         }
-        guard let parsed else { return nil }
-        place = parsed
     }
 
     /// The local address of a socket.

@@ -83,15 +83,13 @@ public final class ChildProcess {
 
     /// Whether the process is still running.
     public var isRunning: Bool {
-        collect(options: WNOHANG)
+        var status: Int32 = 0
+        if exitStatus == nil, waitpid(processID, &status, WNOHANG) == processID { exitStatus = status }
         return exitStatus == nil
     }
 
     /// The exit code once the process has ended; 128 plus the signal's number if a signal ended it.
-    public var exitCode: Int32? {
-        collect(options: WNOHANG)
-        return exitStatus.map { $0 & 0x7F == 0 ? ($0 >> 8) & 0xFF : 128 + ($0 & 0x7F) }
-    }
+    public var exitCode: Int32? { isRunning ? nil : exitStatus.map { $0 & 0x7F == 0 ? ($0 >> 8) & 0xFF : 128 + ($0 & 0x7F) } }
 
     /// Sends `signal`, unless the process has already been reaped.
     public func signal(_ signal: Int32) {
@@ -113,11 +111,5 @@ public final class ChildProcess {
     public func kill9() {
         signal(SIGKILL)
         wait(milliseconds: 5000)
-    }
-
-    private func collect(options: Int32) {
-        guard exitStatus == nil else { return }
-        var status: Int32 = 0
-        if waitpid(processID, &status, options) == processID { exitStatus = status }
     }
 }

@@ -92,7 +92,7 @@ public final class Listener: SocketEventHandler {
     private static let acceptsPerTurnMax = 128
     private static let pauseWhenExhaustedMilliseconds = 100
 
-    private let socket: ListeningSocket
+    public let socket: ListeningSocket
     private var readable: SocketEvent?
     private var pause: LoopTimer?
     private let accepted: (AcceptedSocket) -> Void

@@ -34,8 +34,7 @@ public final class ReplyComparison {
     public init?(_ name: Span<UInt8>, _ compared: @escaping (_ isSame: Bool, ReplyComparison) -> Void) {
         guard !Self.incomparable.contains(where: { ASCII.equalsIgnoringCase(name, $0) }) else { return nil }
         isOrdered = !Self.unordered.contains { ASCII.equalsIgnoringCase(name, $0) }
-        let copy = [UInt8](name)
-        (self.name, self.compared) = (String(decoding: copy.map(ASCII.uppercased), as: UTF8.self), compared)
+        (self.name, self.compared) = (String(decoding: [UInt8](name).map(ASCII.uppercased), as: UTF8.self), compared)
         guard !Self.incomparableEnds.contains(where: self.name.hasSuffix) else { return nil }
     }
 

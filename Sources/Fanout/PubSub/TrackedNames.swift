@@ -49,8 +49,7 @@ public struct TrackedNames {
         }
         let prefixes: [[UInt8]] = prefixes
         names.removeAll { name in !prefixes.isEmpty && !prefixes.contains { name.starts(with: $0) } }
-        guard !names.isEmpty else { return nil }
-        return CommandWriter.encode(names)
+        return names.isEmpty ? nil : CommandWriter.encode(names)
     }
 
     static func prefixes(of request: [[UInt8]]) -> [[UInt8]] {

@@ -1,4 +1,3 @@
-import Bytes
 import Forwarding
 import RESP
 import Routing

@@ -1,5 +1,4 @@
 import Bytes
-import Forwarding
 import Routing
 
 /// Reads that replicas may answer.

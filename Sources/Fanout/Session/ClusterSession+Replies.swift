@@ -1,6 +1,5 @@
 import Bytes
 import Forwarding
-import RESP
 import Routing
 
 /// Replies: each is passed on in its turn.

@@ -16,10 +16,6 @@ public struct ClientAuthentication: Sendable {
     static let required = Array("-NOAUTH Authentication required.\r\n".utf8)
     private static let wrongPassword = Array("-WRONGPASS invalid username-password pair or user is disabled.\r\n".utf8)
     private static let documentedRefusal = Array("-ERR invalid password\r\n".utf8)
-    private static let helloUnauthenticated = Array(
-        ("-NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> "
-            + "<pass> option can be used to authenticate the client and select the RESP protocol version at the same time\r\n")
-            .utf8)
 
     /// Returns whether a reply says that a password is missing or wrong.
     public static func isRefusal(_ reply: [UInt8]) -> Bool {
@@ -37,7 +33,7 @@ public struct ClientAuthentication: Sendable {
             let verdict = verify(user: Array("default".utf8), password: arguments[1])
             return verdict == .accepted || !credentials.isDocumented ? verdict : .refused(Self.documentedRefusal)
         case 3: return verify(user: arguments[1], password: arguments[2])
-        case ..<2: return .refused(Array("-ERR wrong number of arguments for 'auth' command\r\n".utf8))
+        case ..<2: return .refused(LocalReply.wrongCount("auth"))
         default: return .refused(Array("-ERR syntax error\r\n".utf8))
         }
     }
@@ -50,9 +46,7 @@ public struct ClientAuthentication: Sendable {
             guard let version = Decimal.parse(text.span) else {
                 return .refused(Array("-ERR Protocol version is not an integer or out of range\r\n".utf8))
             }
-            guard version == 2 || version == 3 else {
-                return .refused(Array("-NOPROTO unsupported protocol version\r\n".utf8))
-            }
+            guard version == 2 || version == 3 else { return .refused(LocalReply.unsupportedProtocol) }
         }
         var kept = Array(arguments.prefix(2))
         var isAuthenticated = isAuthenticated
@@ -74,7 +68,7 @@ public struct ClientAuthentication: Sendable {
                     Array("-ERR Syntax error in HELLO option '\(String(decoding: shown, as: UTF8.self))'\r\n".utf8))
             }
         }
-        guard isAuthenticated else { return .refused(Self.helloUnauthenticated) }
+        guard isAuthenticated else { return .refused(LocalReply.helloWithoutLogin) }
         return .acceptedHello(kept)
     }
 

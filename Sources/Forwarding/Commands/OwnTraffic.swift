@@ -26,10 +26,7 @@ public struct OwnTraffic: Sendable {
 
     /// Hides all of the proxy's questions to the server from `address`, until `end` in monotonic milliseconds. Their words are
     /// checked as well, because the port may be somebody else's by then.
-    public mutating func hide(from address: [UInt8], until end: Int = .max) {
-        sources.removeAll { $0.address == address }
-        add(address, count: nil, until: end)
-    }
+    public mutating func hide(from address: [UInt8], until end: Int = .max) { replace(address, count: nil, until: end) }
 
     /// Does the same for a connection that only probes the server, and then ends.
     public mutating func hideProbe(from address: [UInt8], now: Int) { hide(from: address, until: now + Self.settlingMilliseconds) }
@@ -37,11 +34,11 @@ public struct OwnTraffic: Sendable {
     /// Hides the `count` commands from `address` that set up a link. Counting them is not enough: the monitor may have received
     /// some before this call, and refused ones are not shown at all.
     public mutating func hideSetup(from address: [UInt8], count: Int, now: Int) {
-        sources.removeAll { $0.address == address }
-        add(address, count: count, until: now + Self.settlingMilliseconds)
+        replace(address, count: count, until: now + Self.settlingMilliseconds)
     }
 
-    private mutating func add(_ address: [UInt8], count: Int?, until: Int) {
+    private mutating func replace(_ address: [UInt8], count: Int?, until: Int) {
+        sources.removeAll { $0.address == address }
         // Sources without an end, like the watch, are kept.
         if sources.count >= Self.countMax { sources.remove(at: sources.firstIndex { $0.until < .max } ?? 0) }
         lastNumber += 1

@@ -21,8 +21,7 @@ public enum ChannelMessage: Equatable, Sendable {
         guard count >= 3, case .bulkString(let word)? = reader.next(in: reply), case .bulkString(let range)? = reader.next(in: reply) else {
             return nil
         }
-        var name: [UInt8] = []
-        name.append(reply, in: range)
+        let name = [UInt8](reply.extracting(range))
         let kind = reply.extracting(word)
         if kind.spells("message"), case .bulkString(let payload)? = reader.next(in: reply) {
             self = .published(ChannelTopic(isPattern: false, name: name), payload: payload)
@@ -49,13 +48,7 @@ public enum SubscriptionReply {
         let prefix = topic?.isPattern ?? isPattern ? "p" : ""
         let word = prefix + (isSubscribe ? "subscribe" : "unsubscribe")
         var output = Array("*\(count == nil ? 2 : 3)\r\n$\(word.utf8.count)\r\n\(word)\r\n".utf8)
-        if let topic {
-            output.append(utf8: "$\(topic.name.count)\r\n")
-            output += topic.name
-            output.append(utf8: "\r\n")
-        } else {
-            output.append(utf8: "$-1\r\n")
-        }
+        output += topic.map { LocalReply.bulk($0.name) } ?? LocalReply.null(protocolVersion: 2)
         if let count { output.append(utf8: ":\(count)\r\n") }
         return output
     }

@@ -62,16 +62,6 @@ public enum MonitorLine {
         var end = start
         while end + 1 < line.count, !(line[end] == UInt8(ascii: "]") && line[end + 1] == UInt8(ascii: " ")) { end += 1 }
         guard end + 1 < line.count else { return nil }
-        var sender: [UInt8] = []
-        sender.append(line, in: start..<end)
-        return (sender, end + 2)
-    }
-}
-
-extension Span<UInt8> {
-    fileprivate func begins(with word: StaticString) -> Bool {
-        guard count >= word.utf8CodeUnitCount else { return false }
-        for index in 0..<word.utf8CodeUnitCount where self[index] != word.utf8Start[index] { return false }
-        return true
+        return ([UInt8](line.extracting(start..<end)), end + 2)
     }
 }

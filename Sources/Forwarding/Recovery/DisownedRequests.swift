@@ -57,12 +57,7 @@ public struct DisownedRequests {
         return outcome.isOver
     }
 
-    private mutating func takeReply(_ rest: Span<UInt8>) -> [UInt8] {
-        var reply = partial
-        reply.append(rest)
-        partial = []
-        return reply
-    }
+    private mutating func takeReply(_ rest: Span<UInt8>) -> [UInt8] { exchange(&partial, with: []) + [UInt8](rest) }
 
     private mutating func giveUpEarlier(of owner: RequestLedger.Owner) {
         guard let place = places[owner] else { return }

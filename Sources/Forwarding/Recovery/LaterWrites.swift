@@ -31,12 +31,9 @@ struct LaterWrites {
 
     private mutating func note(_ request: Span<UInt8>) {
         guard !includesAllKeys else { return }
-        guard let reach = KeyReach(request, table) else {
-            includesAllKeys = true
-            return
-        }
-        guard reach.mayWrite else { return }
-        guard let written = keys(of: request, reach) else {
+        let reach = KeyReach(request, table)
+        guard reach?.mayWrite != false else { return }
+        guard let reach, let written = keys(of: request, reach) else {
             includesAllKeys = true
             return
         }

@@ -104,11 +104,7 @@ public enum KeptRequest {
     /// Returns a copy of each request.
     public static func all(in bytes: Span<UInt8>) -> [[UInt8]] {
         var all: [[UInt8]] = []
-        var start = 0
-        while start < bytes.count, let frame = frame(in: bytes.extracting(start..<bytes.count)) {
-            all.append([UInt8](bytes.extracting(start..<(start + frame.byteCount))))
-            start += frame.byteCount
-        }
+        forEach(in: bytes, countMax: .max) { all.append([UInt8]($0)) }
         return all
     }
 

@@ -151,10 +151,8 @@ struct SentRequests: ~Copyable {
             position += entry.byteCount
             var request: [UInt8]?
             if entry.isKept {
-                var copy: [UInt8] = []
-                bytes.withSpan { copy.append($0, in: min(keptAt, $0.count)..<min(keptAt + entry.byteCount, $0.count)) }
+                request = bytes.withSpan { [UInt8]($0.extracting(min(keptAt, $0.count)..<min(keptAt + entry.byteCount, $0.count))) }
                 keptAt += entry.byteCount
-                request = copy
             }
             return (entry, request, position <= handedOver)
         }

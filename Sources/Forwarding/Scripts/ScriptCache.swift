@@ -48,13 +48,11 @@ public enum ScriptEvent: Equatable, Sendable {
     private static func argument(_ index: Int, of request: Span<UInt8>) -> [UInt8]? {
         var reader = ReplyReader()
         guard case .array(let count)? = reader.next(in: request), count > index else { return nil }
-        for place in 0...index {
-            guard case .bulkString(let range)? = reader.next(in: request) else { return nil }
-            if place == index {
-                return [UInt8](request.extracting(range))
-            }
+        for _ in 0..<index {
+            guard case .bulkString? = reader.next(in: request) else { return nil }
         }
-        return nil
+        guard case .bulkString(let range)? = reader.next(in: request) else { return nil }
+        return [UInt8](request.extracting(range))
     }
 }
 
@@ -94,9 +92,5 @@ public struct ScriptCache: Sendable {
         return isNew
     }
 
-    public mutating func removeAll() {
-        young = []
-        old = []
-        youngBytes = 0
-    }
+    public mutating func removeAll() { self = ScriptCache(bytesMax: bytesMax) }
 }

@@ -46,10 +46,7 @@ enum RefusedRequest: Equatable {
         says("YES", request.arguments) ? true : says("NO", request.arguments) || says("SYNC", request.arguments) ? false : nil
     }
 
-    private static func says(_ word: StaticString, _ arguments: [[UInt8]]) -> Bool {
-        for argument in arguments where CommandWord.equals(argument.span, word) { return true }
-        return false
-    }
+    private static func says(_ word: StaticString, _ arguments: [[UInt8]]) -> Bool { arguments.contains { CommandWord.equals($0, word) } }
 
     private static func refusal(ofTracking arguments: [[UInt8]], _ knownLinkIDs: KnownLinkIDs) -> RefusedRequest? {
         var index = 2
@@ -69,10 +66,7 @@ enum RefusedRequest: Equatable {
     }
 
     /// Reads a number as Redis does. Returns nil for 0, which means no redirection.
-    private static func number(_ text: [UInt8]) -> Int? {
-        guard let value = Decimal.parse(text.span), value != 0 else { return nil }
-        return Int(value)
-    }
+    private static func number(_ text: [UInt8]) -> Int? { Decimal.parse(text.span).flatMap { $0 == 0 ? nil : Int($0) } }
 
     private static func refusal(ofDisguised arguments: [[UInt8]]) -> RefusedRequest? {
         guard !arguments.isEmpty else { return nil }

@@ -24,10 +24,8 @@ public struct CleanLink: Equatable, Sendable {
     /// Returns the fields of `information`, a line of `key=value` words, that differ from the expected ones. Fields that an older
     /// Redis does not report are not checked.
     public func differences(from information: Span<UInt8>) -> [String] {
-        var line: [UInt8] = []
-        line.append(information)
         var differences: [String] = []
-        for field in line.split(separator: ASCII.space) {
+        for field in [UInt8](information).split(separator: ASCII.space) {
             guard let equals = field.firstIndex(of: UInt8(ascii: "=")) else { continue }
             let (key, value) = (String(decoding: field[..<equals], as: UTF8.self), Array(field[(equals + 1)...].filter { $0 > ASCII.space }))
             if !isAsExpected(key, value) { differences.append(String(decoding: field.filter { $0 > ASCII.space && $0 < 0x7F }, as: UTF8.self)) }

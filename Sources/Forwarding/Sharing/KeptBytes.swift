@@ -48,11 +48,7 @@ struct KeptBytes: ~Copyable {
         if adoptedStart == 0, length > 0, length == adopted.count {
             return exchange(&adopted, with: [])
         }
-        let request = withSpan { span in
-            var copy: [UInt8] = []
-            copy.append(span, in: 0..<length)
-            return copy
-        }
+        let request = withSpan { [UInt8]($0.extracting(0..<length)) }
         consume(length)
         return request
     }

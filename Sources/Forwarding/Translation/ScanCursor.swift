@@ -92,8 +92,7 @@ public enum ScanCursor {
         // The cursor's length is before it, for example `$16\r\n`.
         var lengthStart = position.place.lowerBound - 3
         while lengthStart > 0, request[lengthStart] != UInt8(ascii: "$") { lengthStart -= 1 }
-        var output: [UInt8] = []
-        output.append(request, in: 0..<lengthStart)
+        var output = [UInt8](request.extracting(0..<lengthStart))
         output += Array("$\(cursor.count)\r\n".utf8) + cursor
         output.append(request, in: position.place.upperBound..<request.count)
         return output

@@ -37,9 +37,8 @@ enum PrefacedCommand {
         else { return false }
         let key = Array(command.arguments[place])
         let preface = ReplyPreface(.range(range), key: key)
-        var written: [UInt8] = []
         let (first, last) = range.ends
-        CommandWriter.append([Array("GETRANGE".utf8), key, Array(String(first).utf8), Array(String(last).utf8)], to: &written)
+        let written = CommandWriter.encode([Array("GETRANGE".utf8), key, Array(String(first).utf8), Array(String(last).utf8)])
         var part = GatewayCommand(again: written, database: command.database, command.presentation)
         guard mayRun(part), mayRun(GatewayCommand(again: preface.request, database: command.database, command.presentation)) else { return false }
         part.presentation.setOption(\.preface, preface)

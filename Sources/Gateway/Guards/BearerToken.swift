@@ -39,10 +39,7 @@ enum BearerToken {
     /// RESTTOKEN`.
     static func token(user: Span<UInt8>, password: Span<UInt8>, _ rules: GatewayRules) -> [UInt8]? {
         guard let credentials = rules.credentials, credentials.verify(user: user, password: password) else { return nil }
-        var pair: [UInt8] = []
-        pair.append(user)
-        pair.append(UInt8(ascii: ":"))
-        pair.append(password)
+        let pair: [UInt8] = [UInt8](user) + [UInt8(ascii: ":")] + [UInt8](password)
         var token: [UInt8] = []
         Base64.append(pair.span, to: &token)
         return token

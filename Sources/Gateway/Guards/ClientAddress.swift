@@ -87,14 +87,9 @@ public struct ClientAddress: Sendable {
     /// Returns the nearest address that is not trusted. The last entry of `chain` was written by the peer, each earlier one by the
     /// host named after it.
     private static func nearest(in chain: [IPAddress?], _ trusted: [CIDRRange]) -> IPAddress? {
-        var nearest: IPAddress?
-        for address in chain.reversed() {
-            // A trusted proxy wrote this entry, so it deliberately hides the client.
-            guard let address else { return nil }
-            nearest = address
-            guard isTrusted(address, trusted) else { return address }
-        }
-        return nearest
+        // A trusted proxy wrote an entry without an address, so it deliberately hides the client.
+        let place = chain.lastIndex { address in address.map { isTrusted($0, trusted) } != true }
+        return chain.isEmpty ? nil : chain[place ?? 0]
     }
 
     private static func isTrusted(_ address: IPAddress, _ trusted: [CIDRRange]) -> Bool { trusted.contains { $0.contains(address) } }

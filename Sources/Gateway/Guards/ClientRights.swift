@@ -1,4 +1,5 @@
 import Access
+import Bytes
 
 /// What a client may do, found by showing the ``CommandGate`` samples of commands.
 public struct ClientRights: Hashable {
@@ -28,15 +29,13 @@ public struct ClientRights: Hashable {
         read = reading == .nothing ? least : reading
         write = writing == .nothing ? least : writing
         administer = extent(SampleCommand.administration)
-        var words: [String] = []
-        for word in trial.restrictions.flatMap(Self.words) where !words.contains(word) { words.append(word) }
-        if let user = trial.redisUser { words.append("user=" + String(decoding: user.name, as: UTF8.self)) }
-        limits = words
+        let user: [String] = trial.redisUser.map { ["user=" + String(decoding: $0.name, as: UTF8.self)] } ?? []
+        limits = trial.restrictions.map(Self.text).distinct + user
     }
 
-    private static func words(of restriction: AccessRestriction) -> [String] {
+    private static func text(of restriction: AccessRestriction) -> String {
         let rule = CommandRule(keyPatterns: restriction.keyPatterns, channelPatterns: restriction.channelPatterns, databases: restriction.databases)
-        return [rule.text(showsLogin: false)]
+        return rule.text(showsLogin: false)
     }
 }
 

@@ -42,8 +42,7 @@ enum ConfinedCommand {
         if ASCII.equalsIgnoringCase(word, "COPY"), !isPlainCopy(request) { return false }
         // If the keys can't be determined, they might be any. A command without keys may affect all of them.
         guard let keys = CommandKeys.all(of: request), !keys.isEmpty else { return false }
-        for key in keys where !restriction.allows(key: request.extracting(key)) { return false }
-        return true
+        return keys.allSatisfy { restriction.allows(key: request.extracting($0)) }
     }
 
     /// Returns whether the request is SCRIPT LOAD or SCRIPT EXISTS, which run nothing.

@@ -114,12 +114,9 @@ enum ForwardedElements {
         }
 
         private mutating func token() -> [UInt8] {
-            var token: [UInt8] = []
-            while !isAtEnd, !Self.endsToken(text[place]) {
-                token.append(text[place])
-                place += 1
-            }
-            return token
+            let start = place
+            while !isAtEnd, !Self.endsToken(text[place]) { place += 1 }
+            return Array(text[start..<place])
         }
 
         private static func endsToken(_ byte: UInt8) -> Bool {

@@ -32,11 +32,7 @@ public struct OriginRules: Sendable, Equatable {
     func name(_ number: UInt16) -> [UInt8]? { number > 0 && Int(number) <= origins.count ? origins[Int(number) - 1] : nil }
 
     /// Returns whether pages of `origin` are allowed.
-    public func allows(_ origin: Span<UInt8>) -> Bool {
-        if allowsAll { return true }
-        for allowed in origins where ASCII.equalsIgnoringCase(allowed.span, origin) { return true }
-        return false
-    }
+    public func allows(_ origin: Span<UInt8>) -> Bool { allowsAll || number(of: origin) > 0 }
 
     /// Returns whether a request comes from a page that is not allowed. Clients other than browsers don't mention pages.
     ///

@@ -24,12 +24,10 @@ enum ErrorReply {
         ("CLUSTERDOWN", 503), ("TRYAGAIN", 503), ("NOREPLICAS", 503), ("MISCONF", 503), ("UNKNOWN", 504), ("NOMASTER", 503), ("OOM", 507),
     ]
 
-    private static let scriptCalls: [StaticString] = ["EVAL", "EVALSHA", "FCALL", "EVAL_RO", "EVALSHA_RO", "FCALL_RO"]
-
     /// Returns the status for an error that answers the command `name`. The own error of a script never says whether it has run.
     static func status(_ reply: Span<UInt8>, ofCommand name: Span<UInt8>) -> Int {
         let status = status(reply)
-        guard status == 503 || status == 504, scriptCalls.contains(where: { ASCII.equalsIgnoringCase(name, $0) }) else { return status }
+        guard status == 503 || status == 504, ScriptCommand.isNamed(name) else { return status }
         return ErrorOrigin.isRefusalOfScript([UInt8](reply)) ? status : 400
     }
 

@@ -22,31 +22,14 @@ enum RangeResponse {
         }
         let status = body.isEmpty ? 416 : 206
         _ = GatewayResponse.appendHead(shown, status, rules, hasTag: false, to: &output)
-        output.append("Content-Range: bytes " as StaticString)
-        if body.isEmpty {
-            output.append(UInt8(ascii: "*"))
-        } else {
-            let first =
-                switch range {
-                case .from(let first, _): first
-                case .last: max(0, total - body.count)
-                }
-            Decimal.append(first, to: &output)
-            output.append(UInt8(ascii: "-"))
-            Decimal.append(first + body.count - 1, to: &output)
-            // The value may have grown since STRLEN.
-            appendTotal(first + body.count > total ? -1 : total, to: &output)
-        }
-        if body.isEmpty { appendTotal(total, to: &output) }
-        output.append("\r\n" as StaticString)
+        let first = if case .from(let first, _) = range { first } else { max(0, total - body.count) }
+        let part = body.isEmpty ? "*" : "\(first)-\(first + body.count - 1)"
+        // The value may have grown since STRLEN.
+        let isTotalKnown = total >= (body.isEmpty ? 0 : first + body.count)
+        output.append(utf8: "Content-Range: bytes \(part)/\(isTotalKnown ? String(total) : "*")\r\n")
         let length = ContentLengthField(expecting: body.count, in: &output)
         output.append(contentsOf: body)
         length.close(keepingBody: !shown.framing.omitsBody, in: &output)
         return status
-    }
-
-    private static func appendTotal(_ total: Int, to output: inout [UInt8]) {
-        output.append(UInt8(ascii: "/"))
-        if total < 0 { output.append(UInt8(ascii: "*")) } else { Decimal.append(total, to: &output) }
     }
 }

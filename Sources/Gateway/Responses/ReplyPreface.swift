@@ -29,15 +29,13 @@ public final class ReplyPreface: Equatable {
 
     /// The query as a request.
     var request: [UInt8] {
-        var output: [UInt8] = []
         let name: String =
             switch question {
             case .range: "STRLEN"
             case .lifetime: "PTTL"
             case .existence: "EXISTS"
             }
-        CommandWriter.append([Array(name.utf8), key], to: &output)
-        return output
+        return CommandWriter.encode([Array(name.utf8), key])
     }
 
     /// Stores the result.

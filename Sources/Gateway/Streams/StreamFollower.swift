@@ -64,9 +64,7 @@ public struct StreamFollower: Equatable {
         guard Set(names).count == names.count else { return nil }
         ids = Array(rest.suffix(rest.count / 2))
         isSent = names.map { _ in false }
-        var told: [UInt8] = []
-        told.append(lastEventID)
-        let parts = told.split(separator: UInt8(ascii: ","), omittingEmptySubsequences: false).map(Array.init)
+        let parts = [UInt8](lastEventID).split(separator: UInt8(ascii: ","), omittingEmptySubsequences: false).map(Array.init)
         // Ignore an id that is not one of ours.
         if parts.count == ids.count, parts.allSatisfy({ Self.isID($0) }) {
             ids = parts
@@ -109,17 +107,10 @@ public struct StreamFollower: Equatable {
 
     /// The next request. An XREAD of all streams blocks without a timeout.
     public var request: [UInt8] {
-        var output: [UInt8] = []
-        if let place = pending.first {
-            CommandWriter.append(
-                [Array("XREVRANGE".utf8), names[place], Array("+".utf8), Array("-".utf8), Array("COUNT".utf8), Array("1".utf8)], to: &output)
-        } else if let place = count.turn {
-            CommandWriter.append(["XREAD", "COUNT", "1", "STREAMS"].map { Array($0.utf8) } + [names[place], ids[place]], to: &output)
-        } else {
-            let words: [String] = ["XREAD", "COUNT", String(count.value), "BLOCK", "0", "STREAMS"]
-            CommandWriter.append(words.map { Array($0.utf8) } + names + ids, to: &output)
-        }
-        return output
+        func words(_ texts: String...) -> [[UInt8]] { texts.map { Array($0.utf8) } }
+        if let place = pending.first { return CommandWriter.encode(words("XREVRANGE") + [names[place]] + words("+", "-", "COUNT", "1")) }
+        if let place = count.turn { return CommandWriter.encode(words("XREAD", "COUNT", "1", "STREAMS") + [names[place], ids[place]]) }
+        return CommandWriter.encode(words("XREAD", "COUNT", String(count.value), "BLOCK", "0", "STREAMS") + names + ids)
     }
 
     /// The id from which the client can resume, with one part for each stream; nil if one of them is unknown.
@@ -167,8 +158,7 @@ public struct StreamFollower: Equatable {
         var last = Array("0-0".utf8)
         if count > 0 {
             guard case .array(2)? = reader.next(in: reply), case .bulkString(let id)? = reader.next(in: reply) else { return false }
-            last = []
-            last.append(reply, in: id)
+            last = [UInt8](reply.extracting(id))
         }
         if ids[place] == Self.end || Self.isLess(last, ids[place]) { ids[place] = last }
         isSent[place] = true

@@ -61,8 +61,7 @@ public struct WebSocketCommands: Sendable {
                 switch reader.next(in: rest) {
                 case .bulkString(let range)?: places.append(append(rest.extracting(range), to: &arguments))
                 case .integer(let number)?:
-                    var digits: [UInt8] = []
-                    Decimal.append(number, to: &digits)
+                    let digits = Array(String(number).utf8)
                     places.append(append(digits.span, to: &arguments))
                 default: return .malformed("an argument is neither a string nor an integer, or is cut short")
                 }

@@ -57,7 +57,11 @@ public final class GatewayBatch {
     public var remainingCount: Int { ends.count - place }
 
     /// The next part; nil after the last.
-    public var next: Part? { part(place) }
+    public var next: Part? {
+        guard place < ends.count else { return nil }
+        if let refusal = refusals[place] { return .refused(refusal, shown) }
+        return .command(large[place] ?? command(place))
+    }
 
     /// Moves on to the next part.
     public func advance() { place += 1 }
@@ -68,12 +72,6 @@ public final class GatewayBatch {
         let all: [UInt8] = written
         command.replaceArguments(with: all.span.extracting(bytes(of: place)))
         return true
-    }
-
-    private func part(_ index: Int) -> Part? {
-        guard index < ends.count else { return nil }
-        if let refusal = refusals[index] { return .refused(refusal, shown) }
-        return .command(large[index] ?? command(index))
     }
 
     private func bytes(of index: Int) -> Range<Int> { (index > 0 ? ends[index - 1] : first)..<ends[index] }

@@ -109,10 +109,7 @@ struct UpstashDialect {
                 || QueryParameters(0..<query.count, in: query).isBase64,
             isRESP2: bytes.extracting(head.field("upstash-response-format", in: bytes) ?? 0..<0).spells("resp2"))
         syncToken = head.field("upstash-sync-token", in: bytes).flatMap { value in
-            guard !value.isEmpty, value.count <= Self.syncTokenBytesMax else { return nil }
-            var token: [UInt8] = []
-            token.append(bytes.extracting(value))
-            return token
+            (1...Self.syncTokenBytesMax).contains(value.count) ? [UInt8](bytes.extracting(value)) : nil
         }
         var framing = framing
         framing.isUpstash = true
@@ -217,8 +214,7 @@ struct UpstashDialect {
         if head.method == .post && body.count > 0 || head.method == .put && head.declaresBody, subscription == nil,
             !ASCII.equalsIgnoringCase(name.span, "MONITOR")
         {
-            let copy = [UInt8](body)
-            arguments.append(copy)
+            arguments.append([UInt8](body))
         }
         let countBeforeQuery: Int = arguments.count
         let second: [UInt8] = arguments.count > 1 ? arguments[1] : []
@@ -239,17 +235,11 @@ struct UpstashDialect {
         command = GatewayCommand(again: CommandWriter.encode(arguments), database: database, presentation)
         if let subscription, subscription.isSubscribe, arguments.count > 1 {
             command.kind = .subscription(isPattern: subscription.isPattern)
-            command.acceptsEvents = true
             if let value = head.field("last-event-id", in: bytes) { command.lastEventID = [UInt8](bytes.extracting(value)) }
         }
-        if arguments.count == 1, ASCII.equalsIgnoringCase(name.span, "MONITOR") {
-            command.kind = .monitoring
-            command.acceptsEvents = true
-        }
-        if let follower = StreamFollower.of(command, head, in: bytes) {
-            command.kind = .following(follower)
-            command.acceptsEvents = true
-        }
+        if arguments.count == 1, ASCII.equalsIgnoringCase(name.span, "MONITOR") { command.kind = .monitoring }
+        if let follower = StreamFollower.of(command, head, in: bytes) { command.kind = .following(follower) }
+        command.acceptsEvents = command.kind != .single
         let plan: GatewayPlan = run(&command)
         command.presentation.framing.isEventSource = command.acceptsEvents && EventStream.isOfBrowser(head, in: bytes)
         if asksForFile, case .single = command.kind {

@@ -209,8 +209,7 @@ final class ChannelArchive: ChannelListener {
     }
 
     func refusedSubscription(to topic: ChannelTopic, _ error: [UInt8]) {
-        let keys = topics.removeValue(forKey: topic)?.clients ?? []
-        for key in keys {
+        for key in topics.removeValue(forKey: topic)?.clients ?? [] {
             guard let client = clients[key] else { continue }
             remove(key)
             tell(client) { $0.refusedSubscription(to: topic, error) }

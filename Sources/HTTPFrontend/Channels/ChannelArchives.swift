@@ -29,9 +29,7 @@ package final class ChannelArchives {
         }
         let identity = user.map { pool.users.identity(user: $0.name, password: $0.password.revealedBytes, isConfigured: true) } ?? 0
         let key = Key(pool: index, identity: identity)
-        let archive =
-            archives[key]
-            ?? ChannelArchive(pool, http, identity: identity, context.settings.http.gateway)
+        let archive = archives[key] ?? ChannelArchive(pool, http, identity: identity, context.settings.http.gateway)
         archives[key] = archive
         places[listener.key] = archive
         archive.add(listener)

@@ -246,12 +246,11 @@ final class HTTPStream: ChannelListener {
 
     /// Completes the response, and closes the connection.
     func finish(_ reason: CloseReason) {
-        if hasBegun {
-            var output: [UInt8] = []
-            events.appendEnd(to: &output)
-            connection.socket?.send(output)
-        }
-        if hasBegun { connection.closeAfterResponse(reason, .finishing) } else { connection.close(reason) }
+        guard hasBegun else { return connection.close(reason) }
+        var output: [UInt8] = []
+        events.appendEnd(to: &output)
+        connection.socket?.send(output)
+        connection.closeAfterResponse(reason, .finishing)
     }
 
     /// Completes the response, or gives `answer` in its place if it has not begun.

@@ -10,14 +10,7 @@ package struct Finding: Hashable, Sendable {
         /// Commands fail now.
         case critical
 
-        package var name: String {
-            switch self {
-            case .unchecked: "unchecked"
-            case .notice: "notice"
-            case .warning: "warning"
-            case .critical: "critical"
-            }
-        }
+        package var name: String { "\(self)" }
     }
 
     /// Stable, since alerts and scripts match it.

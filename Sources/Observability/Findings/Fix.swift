@@ -5,21 +5,18 @@ package struct Fix: Hashable, Sendable, ExpressibleByArrayLiteral {
         package let text: String
         /// One command, as it is typed; nil for a step without one.
         package let command: String?
-        fileprivate var isPrecaution: Bool = false
+        fileprivate let isPrecaution: Bool
 
         package init(stringLiteral text: String) { self.init(text, command: nil) }
 
-        private init(_ text: String, command: String?) {
+        private init(_ text: String, command: String?, isPrecaution: Bool = false) {
             self.text = text
             self.command = command
+            self.isPrecaution = isPrecaution
         }
 
         /// What the reader must not do. It is shown first, because a reader in a hurry acts after the first step.
-        package static func precaution(_ text: String) -> Step {
-            var step = Step(text, command: nil)
-            step.isPrecaution = true
-            return step
-        }
+        package static func precaution(_ text: String) -> Step { Step(text, command: nil, isPrecaution: true) }
 
         /// - Parameter lead: the words before the command, as in "At each sentinel, run".
         package static func run(_ command: String, after lead: String = "Run") -> Step { Step(lead, command: command) }

@@ -1,3 +1,5 @@
+import Bytes
+
 /// The servers and sentinels of one pool in one table, grouped by machine.
 struct MemberTable {
     private struct Member {
@@ -16,8 +18,7 @@ struct MemberTable {
         guard !members.isEmpty, pool.rules == nil else { return "" }
         let machines = Dictionary(grouping: members) { pool.machines[$0.address] }
         // The master's machine comes first, and the members of no known machine last.
-        var order: [String?] = []
-        for machine in members.compactMap({ pool.machines[$0.address] }) + [nil] where !order.contains(machine) { order.append(machine) }
+        let order: [String?] = members.compactMap { pool.machines[$0.address] }.distinct + [nil]
         let rows = order.flatMap { machine in
             (machines[machine] ?? []).enumerated().map { index, member in
                 let name = index > 0 ? "" : "<strong>\(HTMLText.escaped(machine ?? "unknown"))</strong>"

@@ -13,19 +13,12 @@ package enum Sparkline {
         var svg =
             "<svg viewBox=\"0 0 \(width) \(height)\" role=\"img\" aria-label=\"\(HTMLText.escaped(label))\" class=\"spark\" preserveAspectRatio=\"none\">"
         let steps = max(values.count - 1, 1)
-        var run: [String] = []
-        func flush() {
-            if run.count > 1 { svg += "<polyline points=\"\(run.joined(separator: " "))\"/>" }
-            run = []
+        let points: [String?] = values.enumerated().map { index, value in
+            value.map { "\(width * index / steps),\(height - 3 - (height - 6) * min(max($0, 0), top) / top)" }
         }
-        for (index, value) in values.enumerated() {
-            guard let value else {
-                flush()
-                continue
-            }
-            run.append("\(width * index / steps),\(height - 3 - (height - 6) * min(max(value, 0), top) / top)")
+        for run in points.split(separator: nil) where run.count > 1 {
+            svg += "<polyline points=\"\(run.compactMap(\.self).joined(separator: " "))\"/>"
         }
-        flush()
         return svg + "</svg>"
     }
 }

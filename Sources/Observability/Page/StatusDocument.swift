@@ -40,8 +40,6 @@ package enum StatusDocument {
                 " <button hidden data-command=\"faults?state=on\">Start injecting faults</button> <button hidden data-command=\"faults?state=off\">Stop injecting faults</button>"
         }
         html += " <span id=\"manual\">Manual: <code>share/doc/mastergate/manual/Documentation.md</code> below /usr or /usr/local,"
-        html += " or <code>Sources/mastergate/Documentation.docc</code> in the sources</span>"
-        html += "</footer>"
-        return html
+        return html + " or <code>Sources/mastergate/Documentation.docc</code> in the sources</span></footer>"
     }
 }

@@ -62,8 +62,7 @@ final class AdminConsole {
             mayCommand = true
             say(.simpleString("OK"))
         case "MASTERGATE":
-            let rest = Array(words.dropFirst(2))
-            run(words.count > 1 ? words[1].uppercased() : "HELP", rest, endpoint, say)
+            run(words.count > 1 ? words[1].uppercased() : "HELP", Array(words.dropFirst(2)), endpoint, say)
         default: say(.error("ERR this is Mastergate's admin port; see MASTERGATE HELP. Redis is at listen.address"))
         }
     }

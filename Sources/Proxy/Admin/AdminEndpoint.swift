@@ -21,9 +21,8 @@ final class AdminEndpoint {
     /// The number of the last turn; see ``nextTurn()``.
     private var turn = 0
     private var fullPace = LinePace(linesMax: 1, milliseconds: 10_000)
-    /// The listening sockets; none once another process has taken over.
-    private(set) var sockets: [ListeningSocket] = []
-    private var listeners: [Listener] = []
+    /// Empty once another process has taken over.
+    private(set) var listeners: [Listener] = []
     private var connections: [ObjectIdentifier: AdminConnection] = [:]
 
     /// - Parameter inherited: listening sockets handed over by another process. Those that fit are used.
@@ -31,14 +30,7 @@ final class AdminEndpoint {
     init(_ control: ControlPlane, _ admissions: AdmissionCounts, _ settings: Settings.Admin, _ inherited: inout InheritedSockets) throws(IOError) {
         self.control = control
         self.admissions = admissions
-        for address in settings.effectiveAddresses {
-            for socket in try FrontListeners.sockets(at: address.endpoint, front: "admin", &inherited, control.log) {
-                control.listeners.append(socket.address)
-                sockets.append(socket)
-                listeners.append(Listener(control.loop, socket) { [unowned self] in admit($0) })
-                control.log.notice("listening", metadata: ["front": "admin", "address": "\(socket.address)"])
-            }
-        }
+        listeners = try control.listen(at: settings.effectiveAddresses, front: "admin", &inherited) { [unowned self] in admit($0) }
         // Without an admin port nobody sees the history.
         if !listeners.isEmpty { control.gatherHistory { [weak self] in self?.statusChanged() } }
     }
@@ -55,7 +47,6 @@ final class AdminEndpoint {
     /// Leaves the port to the successor. Prometheus and balancers keep their connections, and would go on seeing this process.
     func retire() {
         listeners = []
-        sockets = []
         for connection in Array(connections.values) { connection.retire() }
     }
 

@@ -34,10 +34,10 @@ extension MetricsPage {
 
     /// Adds the metrics about the process: version, configuration and resources.
     static func appendProcess(_ control: ControlPlane, to page: inout PrometheusText) {
-        page.metric("mastergate_build_info", .gauge, "Always 1.")
-        page.sample("mastergate_build_info", labels: [("version", control.version), ("libevent", String(cString: LibraryVersions.libevent))], 1)
-        page.metric("mastergate_config_reload_success", .gauge, "Whether the configuration was applied when it was last read.")
-        page.sample("mastergate_config_reload_success", control.configuration.isLastReadingGood == false ? 0 : 1)
+        let versions = [("version", control.version), ("libevent", String(cString: LibraryVersions.libevent))]
+        page.add("mastergate_build_info", .gauge, "Always 1.", [(versions, 1)])
+        let isReloadGood = control.configuration.isLastReadingGood != false
+        page.add("mastergate_config_reload_success", .gauge, "Whether the configuration was applied when it was last read.", isReloadGood ? 1 : 0)
         page.metric("mastergate_log_lines_dropped_total", .counter, "Log lines dropped because the log was written too slowly.")
         page.sample("mastergate_log_lines_dropped_total", control.configuration.logWriter.droppedCount)
         let figures = ProcessFigures.now()

@@ -86,9 +86,7 @@ enum MetricsPage {
             topology.sentinels.map { ([("addr", $0.endpoint.description)], $0.isAnswering ? 1 : 0) }
         }
         each("mastergate_sentinel_agree", .gauge, "Whether a sentinel names the adopted master.") { topology in
-            topology.sentinels.map { sentinel in
-                ([("addr", sentinel.endpoint.description)], topology.isAgreed(by: sentinel) ? 1 : 0)
-            }
+            topology.sentinels.map { ([("addr", $0.endpoint.description)], topology.isAgreed(by: $0) ? 1 : 0) }
         }
         let listing = control.pools.current.filter { $0.finder?.cluster != nil || $0.shards.contains { $0.source != .nowhere } }
         let known = listing.reduce(into: [String: [Replica]]()) { $0[$1.name] = $1.shards.flatMap(\.replicas) }

@@ -33,11 +33,11 @@ extension StatusFacts {
         self.init()
         now = MonotonicClock.wallMilliseconds()
         counters = control.sum(loops.map(\.counters))
-        let counted = control.pools.current.map { [counters] in ($0.name, counters.pools.dropFirst($0.context.pool).first ?? PoolCounters()) }
+        let pools = control.pools.current
+        let counted = pools.map { [counters] in ($0.name, counters.pools.dropFirst($0.context.pool).first ?? PoolCounters()) }
         report = OperatorReport(
-            loops.reduce(into: TrafficFindings()) { $0.add($1.traffic) }, nodes: nodes, logs: control.pools.current.map(\.survey.slowLog),
-            pools: counted, since: control.startedAtMilliseconds,
-            awaitsReplicas: control.pools.current.contains { $0.settings.redis.writes.areConfirmed },
+            loops.reduce(into: TrafficFindings()) { $0.add($1.traffic) }, nodes: nodes, logs: pools.map(\.survey.slowLog), pools: counted,
+            since: control.startedAtMilliseconds, awaitsReplicas: pools.contains { $0.settings.redis.writes.areConfirmed },
             hidesKeys: control.settings.admin.hidesKeys ?? (control.settings.asksForLogin || loops.contains(where: \.redisAsksForLogin)))
         clients = Array(loops.flatMap(\.clients).sorted { $0.heldBytes > $1.heldBytes }.prefix(LoopFacts.clientsMax))
         machine = MachineName.current()
@@ -60,7 +60,6 @@ extension StatusFacts {
         state = findings.contains { $0.severity == .critical } ? .unavailable : headline == nil ? .serving : .degraded
         let lead = state == .unavailable ? "Commands fail:" : "Serving, but"
         stateText = Readiness.problem(control) ?? headline.map { "\(lead) \($0)" } ?? "Serving"
-        let pools = control.pools.current
         let readers = control.readingReplicas(counters)
         masters = pools.map { [findings] pool in
             var master = Master(pool.watch.topology, isAnswering: pool.isAnswering, now: now)

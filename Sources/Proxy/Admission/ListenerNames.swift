@@ -1,3 +1,4 @@
+import Bytes
 import Settings
 
 /// The service names that listeners refer to; nil for the default service. They don't change while the process runs.
@@ -5,10 +6,8 @@ struct ListenerNames: Sendable {
     let all: [String?]
 
     init(_ settings: Settings) {
-        var names: [String?] = [nil]
         let addresses = settings.listen.addresses + settings.listen.tlsAddresses + settings.http.addresses + settings.http.tlsAddresses
-        for address in addresses where !names.contains(address.masterName) { names.append(address.masterName) }
-        all = names
+        all = ([nil] + addresses.map(\.masterName)).distinct
     }
 
     /// Returns the index of a listener's name.

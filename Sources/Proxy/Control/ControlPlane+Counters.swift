@@ -31,10 +31,7 @@ extension ControlPlane {
     }
 
     /// Calls `done` when every worker loop has handled all that it was told so far.
-    func awaitLoops(_ done: @escaping () -> Void) {
-        let question: @Sendable (Worker) -> Bool = { _ in true }
-        askLoops(question) { _ in done() }
-    }
+    func awaitLoops(_ done: @escaping () -> Void) { askLoops({ _ in true }) { _ in done() } }
 
     /// Passes the sum of all loops' counters to `done`.
     ///
@@ -65,8 +62,7 @@ extension ControlPlane {
     ///
     /// - Parameter counted: the pools that the counters hold, unless they hold all.
     func sum(_ loops: [LoopCounters], of counted: [WatchedPool]? = nil) -> LoopCounters {
-        var sum = LoopCounters()
-        for loop in loops { sum.add(loop) }
+        var sum = loops.reduce(into: LoopCounters()) { $0.add($1) }
         let counted: [WatchedPool] = counted ?? pools.all
         let places: [Int: Int] = Dictionary(uniqueKeysWithValues: zip(counted.map(\.context.pool), counted.indices))
         let clusters = counted.enumerated().compactMap { index, pool in pool.cluster.flatMap { places[$0] }.map { (index, $0) } }

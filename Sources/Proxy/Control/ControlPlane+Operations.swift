@@ -1,7 +1,6 @@
 import EventLoop
 import Leadership
 import Observability
-import Sentinel
 import Watch
 
 /// The operator's commands from the admin port. Each holds for the clients of former processes too.

@@ -103,6 +103,21 @@ final class ControlPlane {
         health.start()
     }
 
+    /// Opens ports whose clients are served on this loop.
+    func listen(at addresses: [ListenAddress], front: String, _ inherited: inout InheritedSockets, admit: @escaping (AcceptedSocket) -> Void)
+        throws(IOError) -> [Listener]
+    {
+        var opened: [Listener] = []
+        for address in addresses {
+            for socket in try FrontListeners.sockets(at: address.endpoint, front: front, &inherited, log) {
+                listeners.append(socket.address)
+                opened.append(Listener(loop, socket, accepted: admit))
+                log.notice("listening", metadata: ["front": "\(front)", "address": "\(socket.address)"])
+            }
+        }
+        return opened
+    }
+
     /// Follows documents in Kubernetes, if that is wanted.
     private func followDocuments() {
         guard let wanted = settings.kubernetes else { return }
@@ -135,21 +150,18 @@ final class ControlPlane {
         let servicesByPool = Dictionary(grouping: settings.services) { settings.pools[$0.pool].name }
         let poolsByName = Dictionary(settings.pools.map { ($0.name, $0) }) { first, _ in first }
         let known = names.indices.map { index in
-            let cluster = pools.all.isEmpty ? nil : pools.all[index].cluster
+            let watched = pools.all.isEmpty ? nil : pools.all[index]
+            let cluster = watched?.cluster
             let name = names[cluster ?? index]
             // A pool that is gone keeps its kind and settings, while its name may stand for another one.
-            let watched = pools.all.isEmpty ? nil : pools.all[index]
             let pool = watched?.settings ?? poolsByName[name]
             let isGone = watched?.isGone == true
-            let leadsToCluster = pool?.source.isCombined == true
-            let kind: LoopPlan.Pool.Kind =
-                cluster == nil ? leadsToCluster ? .cluster : .server : .node(pools.all[index].role)
+            let kind: LoopPlan.Pool.Kind = cluster != nil ? .node(pools.all[index].role) : pool?.source.isCombined == true ? .cluster : .server
             return LoopPlan.Pool(
-                kind: kind, name: names[index],
-                settings: pool.map { settings.scoped(to: $0) } ?? settings, tls: (watched?.context.tls ?? tls[pool: name]).redis,
-                census: censuses[index], isGone: isGone,
-                caches: isGone || cluster != nil ? [] : servicesByPool[name, default: []].compactMap(\.cache).map(CachedKeys.init),
-                parent: cluster, routing: pools.all.isEmpty ? nil : pools.all[index].watch.routing)
+                kind: kind, name: names[index], settings: pool.map { settings.scoped(to: $0) } ?? settings,
+                tls: (watched?.context.tls ?? tls[pool: name]).redis, census: censuses[index], isGone: isGone,
+                caches: isGone || cluster != nil ? [] : servicesByPool[name, default: []].compactMap(\.cache).map(CachedKeys.init), parent: cluster,
+                routing: watched?.watch.routing)
         }
         let places = Dictionary(known.indices.filter { !known[$0].isGone }.map { (known[$0].name, $0) }) { first, _ in first }
         func planned(_ service: Settings.Service?) -> LoopPlan.Service {
@@ -168,13 +180,9 @@ final class ControlPlane {
     /// Most names that are remembered.
     private static let serviceNamesMax = 10_000
 
-    private func noteServiceNames() {
-        if serviceNames.count < Self.serviceNamesMax { serviceNames.formUnion(settings.services.flatMap(\.names)) }
-    }
-
     /// Applies the settings and TLS files that were read again.
     func settingsChanged(_ tls: TLSContexts) {
-        noteServiceNames()
+        if serviceNames.count < Self.serviceNamesMax { serviceNames.formUnion(settings.services.flatMap(\.names)) }
         self.tls = tls
         moves.stop()
         defer { moves.start() }

@@ -7,9 +7,8 @@ final class SentinelFront {
     private let control: ControlPlane
     /// Identifies the process as a sentinel.
     let id = (0..<5).map { _ in String(UInt32.random(in: 0x1000_0000...(.max)), radix: 16) }.joined()
-    /// The listening sockets; none once another process has taken over.
-    private(set) var sockets: [ListeningSocket] = []
-    private var listeners: [Listener] = []
+    /// Empty once another process has taken over.
+    private(set) var listeners: [Listener] = []
     private var connections: [ObjectIdentifier: SentinelFrontConnection] = [:]
     private var fullPace = LinePace(linesMax: 1, milliseconds: 10_000)
 
@@ -17,13 +16,8 @@ final class SentinelFront {
     /// - Throws: ``IOError`` with the address that could not be bound.
     init(_ control: ControlPlane, _ inherited: inout InheritedSockets) throws(IOError) {
         self.control = control
-        for address in control.settings.listen.effectiveSentinelAddresses {
-            for socket in try FrontListeners.sockets(at: address.endpoint, front: "sentinel", &inherited, control.log) {
-                control.listeners.append(socket.address)
-                sockets.append(socket)
-                listeners.append(Listener(control.loop, socket) { [unowned self] in admit($0) })
-                control.log.notice("listening", metadata: ["front": "sentinel", "address": "\(socket.address)"])
-            }
+        listeners = try control.listen(at: control.settings.listen.effectiveSentinelAddresses, front: "sentinel", &inherited) { [unowned self] in
+            admit($0)
         }
     }
 
@@ -51,10 +45,7 @@ final class SentinelFront {
     }
 
     /// Accepts no more connections. The existing ones are still served.
-    func stopListening() {
-        listeners = []
-        sockets = []
-    }
+    func stopListening() { listeners = [] }
 
     func remove(_ connection: SentinelFrontConnection) { connections[ObjectIdentifier(connection)] = nil }
 }

@@ -22,7 +22,7 @@ extension Worker {
     var facts: LoopFacts {
         LoopFacts(
             counters: snapshot(), traffic: context.traffic.findings, clients: largestClients,
-            redisAsksForLogin: context.pools.contains { $0.access.hasAskedForPassword })
+            redisAsksForLogin: context.pools.contains { $0.access.lacksLogin })
     }
 
     private var largestClients: [ClientFacts] {

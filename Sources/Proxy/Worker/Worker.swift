@@ -1,4 +1,3 @@
-import Access
 import Certificates
 import Durability
 import EventLoop
@@ -162,15 +161,11 @@ final class Worker {
             GatewayRules(
                 settings.http, credentials: credentials, names: names, service: number,
                 notesSender: settings.client.limitsRates || settings.log.requestsMax > 0))
-        let server = context.pools[service.pool].server
-        return LoopService(
-            pool: context.pools[service.pool],
-            sessionRules: SessionRules(
-                context.settings, credentials: service.credentials, context.kinds(forClientsOf: context.pools[service.pool]),
-                context.pools[service.pool].tally,
-                context.knownLinkIDs[server.index], context.newcomers, server.transactions,
-                context.pools[service.pool].shortScripts, run: context.run),
-            cache: service.cache, chosenName: chosenName)
+        let pool = context.pools[service.pool]
+        let sessionRules = SessionRules(
+            settings, credentials: credentials, context.kinds(forClientsOf: pool), pool.tally, context.knownLinkIDs[pool.server.index],
+            context.newcomers, pool.server.transactions, pool.shortScripts, run: context.run)
+        return LoopService(pool: pool, sessionRules: sessionRules, cache: service.cache, chosenName: chosenName)
     }
 
     /// Notes the pools whose links a reload is about to cut.
@@ -229,7 +224,7 @@ final class Worker {
             case .http: http.connection(accepted, service: service, owner)
             }
         context.clients.fill(owner, connection)
-        noteClient(1, of: connection.pool)
+        connection.pool.countClients(1)
         if context.isDraining, front == .resp || webEnd == nil { connection.drain() }
     }
 
@@ -240,11 +235,6 @@ final class Worker {
             first.load.clients.add(front, 1)
             first.serve(accepted, front, service: service)
         }
-    }
-
-    private func noteClient(_ difference: Int, of pool: UpstreamPool) {
-        pool.census.addClients(difference)
-        pool.counters.clients += difference
     }
 
     /// Notes that another process accepts new clients. The current ones are served until they leave; then `done` is called.
@@ -470,7 +460,7 @@ extension Worker: LoopEvents {
             context.counters.connections[front] -= 1
             load.clients.add(front, -1)
             context.files.giveBack()
-            noteClient(-1, of: connection.pool)
+            connection.pool.countClients(-1)
         }
         loop.atTurnEnd { [self] in
             withExtendedLifetime(connection) {}

@@ -3,7 +3,7 @@ import RESP
 
 /// Asks the master of one pool about commands by `COMMAND INFO`, over the shared link. One question is under way at a time, for all names
 /// that have come up since the last one.
-final class CommandInquiry: FrontConnection, MasterWaiter {
+final class CommandInquiry: InternalClient, MasterWaiter {
     /// The least time between two questions.
     private static let paceMilliseconds = 10
     /// How long a master that does not tell is left alone.
@@ -125,10 +125,6 @@ final class CommandInquiry: FrontConnection, MasterWaiter {
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) { giveUp() }
     func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { giveUp() }
     func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) { giveUp() }
-    func receivesLargeReply(from link: SharedLink) {}
-    func linkGaveUpWaiting(_ link: SharedLink) {}
-    func evict() {}
     var replyTaking: ReplyTaking { .together }
-    var hasEnded: Bool { false }
     var heldBytes: Int { reply.count }
 }

@@ -5,7 +5,7 @@ import RESP
 
 /// Reads keys for all clients that wait for them, over the link that clients of the same kind share. After each read, it asks how long the
 /// key lives, and its fields or members.
-final class KeyFetcher: FrontConnection {
+final class KeyFetcher: InternalClient {
     private struct Reading {
         let number: Int
         /// Nil until the reply is complete.
@@ -52,8 +52,7 @@ final class KeyFetcher: FrontConnection {
             link = ready
         }
         guard let link, link.hasRoom else { return false }
-        var requests: [UInt8] = []
-        requests.append(request)
+        var requests = [UInt8](request)
         CommandWriter.appendHead(argumentCount: 2, to: &requests)
         requests.append("$4\r\nPTTL\r\n" as StaticString)
         request.extracting(key).withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &requests) }
@@ -147,13 +146,7 @@ final class KeyFetcher: FrontConnection {
         giveUp()
     }
 
-    func receivesLargeReply(from link: SharedLink) {}
-    func linkGaveUpWaiting(_ link: SharedLink) {}
-
     // MARK: In the loop's table
 
-    var hasEnded: Bool { false }
-    func sweep(now: Int) {}
     var heldBytes: Int { partial.count }
-    func evict() {}
 }

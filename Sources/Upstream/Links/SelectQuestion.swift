@@ -4,7 +4,7 @@ import RESP
 
 /// Lets Redis decide whether a client's own user may select a database. The SELECT goes over that user's shared link to the very database,
 /// where it changes nothing.
-public final class SelectQuestion: FrontConnection {
+public final class SelectQuestion: InternalClient {
     public enum Outcome {
         case awaited
         case reply([UInt8])
@@ -48,11 +48,6 @@ public final class SelectQuestion: FrontConnection {
     }
 
     public func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { requestsReturned(reads, replyHasBegun: false, from: link) }
-    public func receivesLargeReply(from link: SharedLink) {}
-    public func linkGaveUpWaiting(_ link: SharedLink) {}
-    public func sweep(now: Int) {}
-    public func evict() {}
     public var replyTaking: ReplyTaking { .singly }
-    public var hasEnded: Bool { false }
     public var heldBytes: Int { 0 }
 }

@@ -30,6 +30,13 @@ final class ServerQuestion: UpstreamLinkOwner {
         linkBecameReady(link)
     }
 
+    /// Asks on an idle or a new link. Returns false if there is none.
+    @discardableResult func ask(at pool: UpstreamPool, as state: SessionState, mayCallScripts: Bool = true) -> Bool {
+        guard let link = pool.links.link(carrying: state, mayCallScripts: mayCallScripts, for: self) else { return false }
+        if link.isReady { linkBecameReady(link) }
+        return true
+    }
+
     func linkBecameReady(_ link: UpstreamLink) {
         if isAwaitedByClient { link.noteQuestion() }
         if isConfirmed { link.send(requests) } else { link.sendUnconfirmed(requests) }

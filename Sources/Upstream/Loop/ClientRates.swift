@@ -87,9 +87,7 @@ extension LoopContext {
     public func refusedForRate() {
         boundReached("client.rate_per_address or client.rate_per_user", "commands are refused: their client sends too many")
     }
-}
 
-extension LoopContext {
     /// Applies the limits of the settings.
     package func limitRates(_ table: RateTable) { rates = ClientRates(settings.client, table) }
 }

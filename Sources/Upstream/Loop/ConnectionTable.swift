@@ -73,6 +73,17 @@ extension FrontConnection {
     public func writesWereOverlooked() {}
 }
 
+/// A part of the proxy that asks questions of its own on a shared link. It never leaves, and reads every reply at once.
+package protocol InternalClient: FrontConnection {}
+
+extension InternalClient {
+    public var hasEnded: Bool { false }
+    public func receivesLargeReply(from link: SharedLink) {}
+    public func linkGaveUpWaiting(_ link: SharedLink) {}
+    public func sweep(now: Int) {}
+    public func evict() {}
+}
+
 /// The connections of a loop by slot. Each slot has a generation, so that a late reply never reaches another client.
 public final class ConnectionTable {
     // By slot. One array of structs would have gaps.

@@ -41,13 +41,11 @@ extension LoopContext {
 
     /// Notes on all loops that a client was told its link's id.
     func noteLinkID(_ id: Int, as number: ClientNumber, pool: Int) {
-        let note: @Sendable (LoopContext) -> Void = { context in
+        tellAll { context in
             guard context.knownLinkIDs.indices.contains(pool) else { return }
             context.knownLinkIDs[pool].insert(id, of: number)
             if context.pools[pool].waiters.count > 0 { context.pools[pool].waiters.wakeLater() }
         }
-        note(self)
-        tellOthers(note)
     }
 
     /// Calls `action` with the client of `number`, on its loop, if it is still there.
@@ -57,8 +55,7 @@ extension LoopContext {
 
     /// Notes on all loops that a link with a known id is gone.
     func forgetLinkID(_ id: Int, as number: ClientNumber, pool: Int) {
-        knownLinkIDs[pool].remove(id, of: number)
-        tellOthers { if $0.knownLinkIDs.indices.contains(pool) { $0.knownLinkIDs[pool].remove(id, of: number) } }
+        tellAll { if $0.knownLinkIDs.indices.contains(pool) { $0.knownLinkIDs[pool].remove(id, of: number) } }
     }
 
     /// Notes a change to the server's scripts, on all loops if it is new.

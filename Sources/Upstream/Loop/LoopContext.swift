@@ -147,6 +147,12 @@ public final class LoopContext {
         for other in 0..<loopCount where other != index { postToLoop(other, message) }
     }
 
+    /// Runs `message` on this loop at once, and on the others later.
+    func tellAll(_ message: @escaping @Sendable (LoopContext) -> Void) {
+        message(self)
+        tellOthers(message)
+    }
+
     // MARK: Work that would hold up the loop
 
     /// Returns the thread for such work; nil if the system grants none.

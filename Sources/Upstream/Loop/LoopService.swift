@@ -54,9 +54,7 @@ extension LoopContext {
 
     /// Counts a client for another master.
     package func moveClient(from former: UpstreamPool, to pool: UpstreamPool) {
-        for (pool, difference) in [(former, -1), (pool, 1)] {
-            pool.census.addClients(difference)
-            pool.counters.clients += difference
-        }
+        former.countClients(-1)
+        pool.countClients(1)
     }
 }

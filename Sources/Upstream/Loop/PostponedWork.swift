@@ -21,8 +21,7 @@ extension LoopContext {
         guard postponed.timer == nil else { return }
         postponed.timer = LoopTimer(loop, milliseconds: 0) { [unowned self] in
             postponed.timer = nil
-            let actions = exchange(&postponed.actions, with: [])
-            for action in actions { action() }
+            for action in exchange(&postponed.actions, with: []) { action() }
         }
     }
 }

@@ -62,8 +62,7 @@ public final class Greetings {
             forbidsNesting = answered.answer.elements?.first?.elements?.dropFirst(2).first?.elements?.contains { $0.text == "no_multi" } == true
         }
         question.isConfirmed = false
-        guard let link = pool.links.link(carrying: SessionState(identity: identity), for: question), link.isReady else { return }
-        question.linkBecameReady(link)
+        question.ask(at: pool, as: SessionState(identity: identity))
     }
 
     /// Warns if the server is one node of a cluster, but was not named as such.

@@ -71,8 +71,7 @@ public final class MasterScripts {
             pool.context.tellOthers { [index = pool.index] in if $0.pools.indices.contains(index) { $0.pools[index].scripts.holder = found } }
         }
         question.isConfirmed = false
-        guard let link = pool.links.link(carrying: SessionState(identity: identity), for: question), link.isReady else { return }
-        question.linkBecameReady(link)
+        question.ask(at: pool, as: SessionState(identity: identity))
     }
 
     /// Loads what `other` knows into a master that has none of it.

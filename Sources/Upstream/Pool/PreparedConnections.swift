@@ -48,8 +48,7 @@ final class PreparedConnections: StreamSocketDelegate {
 
     func close() {
         deadline = nil
-        let left = exchange(&sockets, with: [])
-        for socket in left { socket.close() }
+        for socket in exchange(&sockets, with: []) { socket.close() }
     }
 
     /// Makes another connection in place of one that has ended.

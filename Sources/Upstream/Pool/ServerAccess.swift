@@ -25,7 +25,7 @@ public final class ServerAccess {
     var lacksPassword: Bool { pool.settings.login.password == nil }
 
     /// Whether only the clients can log in. What the proxy does for a client, it then does as that client's user.
-    var lacksLogin: Bool { demandsPassword && lacksPassword }
+    public var lacksLogin: Bool { demandsPassword && lacksPassword }
 
     /// Returns as which user the proxy asks the server on behalf of the user `client`: as itself if it can log in, and otherwise as that user.
     /// Nil if the server would serve neither.
@@ -83,11 +83,8 @@ public final class ServerAccess {
     /// Whether Redis recently refused a link without a password.
     public var refusesWithoutPassword: Bool { lacksPassword && observed.verdict(now: pool.loop.nowMilliseconds) == .refused }
 
-    /// Whether clients bring the password, as far as this loop has seen.
-    public var hasAskedForPassword: Bool { lacksPassword && demandsPassword }
-
     /// Returns whether Redis refused the last link without a password, however long ago. If that is not recent, it is checked again.
-    func isKnownToWantPassword() -> Bool { hasAskedForPassword && verdictOnNewcomers() != .served }
+    func isKnownToWantPassword() -> Bool { lacksLogin && verdictOnNewcomers() != .served }
 
     /// Whether Redis recently served a link without a password.
     public var servesWithoutPassword: Bool {

@@ -73,6 +73,12 @@ public final class ServerCensus: Sendable {
 }
 
 extension UpstreamPool {
+    /// Counts clients that come to this pool, or leave it.
+    package func countClients(_ difference: Int) {
+        census.addClients(difference)
+        counters.clients += difference
+    }
+
     /// The difference between the number of clients and the number of the proxy's connections that INFO counts.
     var clientsLessLinks: Int { census.clientCount &- linksInInformation }
 

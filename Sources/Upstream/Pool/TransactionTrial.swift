@@ -12,7 +12,7 @@ enum TransactionTrial {
             pool.transactions.transactionRan(as: state.identity)
             pool.idle.takeBack(link)
         }
-        ask(question, as: state, at: pool)
+        question.ask(at: pool, as: state, mayCallScripts: false)
     }
 
     /// Finds out whether the user may put a job back where `pop` takes it. The push is only queued, in a transaction that never runs.
@@ -30,12 +30,6 @@ enum TransactionTrial {
             }
             if answer.text == "OK" { push.ask(on: link) } else { link.discard() }
         }
-        if !ask(opening, as: state, at: pool) { pool.transactions.pushRights[right] = nil }
-    }
-
-    @discardableResult private static func ask(_ question: ServerQuestion, as state: SessionState, at pool: UpstreamPool) -> Bool {
-        guard let link = pool.links.link(carrying: state, mayCallScripts: false, for: question) else { return false }
-        if link.isReady { question.linkBecameReady(link) }
-        return true
+        if !opening.ask(at: pool, as: state, mayCallScripts: false) { pool.transactions.pushRights[right] = nil }
     }
 }

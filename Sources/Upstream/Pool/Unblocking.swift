@@ -68,8 +68,7 @@ final class Unblocking: UpstreamLinkOwner {
         deadline = nil
         messenger?.discard()
         messenger = nil
-        let left = exchange(&links, with: [])
-        for link in left where !link.isGone { link.fence() }
+        for link in exchange(&links, with: []) where !link.isGone { link.fence() }
     }
 
     func link(_ link: UpstreamLink, received bytes: UnsafeRawBufferPointer) {

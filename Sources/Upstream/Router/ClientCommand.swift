@@ -47,9 +47,7 @@ final class ClientCommand {
         }
         guard let answer else { return nil }
         if case .bulkString(let text) = answer { return ClusterReply.text(text, protocolVersion: router.session.protocolVersion) }
-        var output: [UInt8] = []
-        ReplyWriter.append(answer, protocolVersion: 2, to: &output)
-        return output
+        return ReplyWriter.bytes(of: answer, protocolVersion: 2)
     }
 
     private func reachClients() {
@@ -118,8 +116,7 @@ final class ClientCommand {
                 if let link = result?.link { link.pool.idle.takeBack(link) }
                 answered(result?.answer ?? .integer(0))
             }
-            guard let link = blocked.pool.links.link(carrying: SessionState(), for: question) else { return answered(.integer(0)) }
-            if link.isReady { question.linkBecameReady(link) }
+            if !question.ask(at: blocked.pool, as: SessionState()) { answered(.integer(0)) }
         }
         if !isAsked { answer = .integer(0) }
     }

@@ -214,7 +214,6 @@ final class MirrorLink {
     private func compare(_ reply: Span<UInt8>) {
         guard !comparisons.isEmpty, let comparison = comparisons.removeFirst() else { return }
         comparisonCount -= 1
-        let copy = [UInt8](reply)
-        comparison.mirrorAnswered(copy)
+        comparison.mirrorAnswered([UInt8](reply))
     }
 }

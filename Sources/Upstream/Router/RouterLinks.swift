@@ -1,4 +1,3 @@
-import Bytes
 import EventLoop
 import Fanout
 import Forwarding
@@ -313,10 +312,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         usesOwn || prefersOwn && !sendsTail && server().links.allowOptionalLink(as: state.identity)
     }
 
-    private func mayShareScripts(at node: ClusterMap.Node) -> Bool {
-        guard let server = server(node) else { return false }
-        return server.scripts.areShared(as: state.identity)
-    }
+    private func mayShareScripts(at node: ClusterMap.Node) -> Bool { server(node)?.scripts.areShared(as: state.identity) == true }
 
     /// Takes a link to `node`, in place of one that cannot be used any longer. Returns whether it takes a request now.
     @inline(never) private func relink(_ node: ClusterMap.Node) -> Bool {

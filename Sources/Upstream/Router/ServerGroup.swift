@@ -1,4 +1,3 @@
-import Bytes
 import EventLoop
 import Fanout
 import Forwarding

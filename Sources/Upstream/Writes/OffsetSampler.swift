@@ -4,7 +4,7 @@ import Forwarding
 
 /// Asks the master for its replication offset right behind the writes on a shared link, in the same system call. The watch's own questions
 /// would miss the last writes before a crash, which are the likeliest to be lost.
-final class OffsetSampler: FrontConnection {
+final class OffsetSampler: InternalClient {
     /// The least time between two questions.
     private static let intervalMicroseconds = 250
     private static let question = OwnCommand.encode("ROLE")
@@ -43,11 +43,6 @@ final class OffsetSampler: FrontConnection {
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {}
     func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) {}
-    func receivesLargeReply(from link: SharedLink) {}
-    func linkGaveUpWaiting(_ link: SharedLink) {}
-    func sweep(now: Int) {}
-    func evict() {}
     var replyTaking: ReplyTaking { .singly }
-    var hasEnded: Bool { false }
     var heldBytes: Int { 0 }
 }
