@@ -205,6 +205,11 @@ public struct RequestScanner: Sendable {
 
     private mutating func scanBulks(_ bytes: Span<UInt8>, limits: RESPLimits, isAuthenticated: Bool) -> Outcome {
         while argumentsLeft > 0 {
+            var wholeEnd: Int = position
+            if phase == .bulkHeader, isAuthenticated, let body = Self.bulk(bytes, &wholeEnd, bytesMax: limits.bulkBytesMax) {
+                take(argument: body)
+                continue
+            }
             if phase == .bulkHeader {
                 guard position < bytes.count else { return .incomplete }
                 guard bytes[position] == UInt8(ascii: "$") else { return fail(.expectedBulk(got: bytes[position])) }
@@ -227,18 +232,22 @@ public struct RequestScanner: Sendable {
             guard bytes[body.upperBound] == ASCII.carriageReturn, bytes[body.upperBound + 1] == ASCII.lineFeed else {
                 return fail(.bulkNotTerminated)
             }
-            if argumentsSeen == 0 { frame.name = body } else if argumentsSeen == 1 { frame.second = body }
-            argumentsSeen &+= 1
-            argumentsLeft &-= 1
-            position = body.upperBound + 2
-            searched = position
-            phase = .bulkHeader
+            take(argument: body)
         }
         var complete = frame
         complete.byteCount = position
         if isPassing { (complete.name, complete.second) = (0..<0, 0..<0) }
         self = RequestScanner()
         return .complete(complete)
+    }
+
+    @inline(__always) private mutating func take(argument body: Range<Int>) {
+        if argumentsSeen == 0 { frame.name = body } else if argumentsSeen == 1 { frame.second = body }
+        argumentsSeen &+= 1
+        argumentsLeft &-= 1
+        position = body.upperBound + 2
+        searched = position
+        phase = .bulkHeader
     }
 
     private mutating func scanInline(_ bytes: Span<UInt8>, limits: RESPLimits) -> Outcome {

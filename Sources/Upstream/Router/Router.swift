@@ -32,8 +32,8 @@ public final class Router: MasterWaiter {
 
     /// How often requests that wait are tried again, in milliseconds.
     private static let retryMilliseconds = 10
-    /// The same while own links are being opened, each of which reports when it is ready.
-    private static let openingRetryMilliseconds = 100
+    /// The same while they wait for links, which report when they are ready. Thousands of clients may do so for a whole failover.
+    private static let linkRetryMilliseconds = 100
     /// The number of waiting requests from which on no more are taken: each has a record, and each retry looks at all of them.
     private static let waitingMax = 1024
     /// The same while memory is short.
@@ -502,7 +502,7 @@ public final class Router: MasterWaiter {
     /// Continues after a moment, so that what has just failed is not tried again at once.
     func proceedLater() {
         guard retryTimer == nil, !isClosed else { return }
-        let pause = links.isOpening ? Self.openingRetryMilliseconds : Self.retryMilliseconds
+        let pause = links.isOpening || links.isInLine ? Self.linkRetryMilliseconds : Self.retryMilliseconds
         retryTimer = LoopTimer(context.loop, milliseconds: session.holdsWokenAnswer ? 1 : pause) { [unowned self] in
             retryTimer = nil
             proceed()
@@ -581,10 +581,14 @@ public final class Router: MasterWaiter {
 
     public func masterMayBeReachable() {
         stopWaiting()
+        retryTimer = nil
         proceed()
     }
 
-    private func stopWaiting() { for pool in context.pools { pool.waiters.remove(self) } }
+    private func stopWaiting() {
+        links.isInLine = false
+        for pool in context.pools { pool.waiters.remove(self) }
+    }
 
     public func giveUpWaiting(now: Int) {}
 

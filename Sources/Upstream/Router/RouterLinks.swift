@@ -55,6 +55,8 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     private var irreplaceable: [SharedLink] = []
     /// The server for which the last link was wanted.
     var awaitedServer: UpstreamPool?
+    /// Whether that server had no link, and wakes the router when it has one.
+    var isInLine: Bool = false
 
     init(_ pool: UpstreamPool) {
         (self.pool, context) = (pool, pool.context)
@@ -331,7 +333,9 @@ final class RouterLinks: ClusterLinks, FrontConnection {
             release(entries.remove(at: index))
         }
         let isOwn = takesOwnLink(to: server)
-        guard let link = newLink(to: server, isOwn: isOwn) else {
+        let found: SharedLink? = newLink(to: server, isOwn: isOwn)
+        isInLine = found == nil
+        guard let link = found else {
             server.countAsHeld(router.client)
             server.waiters.add(router)
             return false
