@@ -125,10 +125,21 @@ public enum JSONText {
             while index < end {
                 if end &- index >= 8 {
                     let word = bytes.loadUnaligned(fromByteOffset: index, as: UInt64.self)
-                    if suspects(word) == 0 {
-                        output.storeBytes(of: word, as: UInt64.self)
+                    let found: UInt64 = suspects(UInt64(littleEndian: word))
+                    output.storeBytes(of: word, as: UInt64.self)
+                    if found == 0 {
                         index &+= 8
                         output += 8
+                        continue
+                    }
+                    // A lone escape, such as a quote of a stored document, needs no look at each byte.
+                    let cleanCount: Int = found.trailingZeroBitCount &>> 3
+                    let byte: UInt8 = bytes.load(fromByteOffset: index &+ cleanCount, as: UInt8.self)
+                    if byte < 0x80, cleanCount > 0 {
+                        let escape: UInt64 = table[Int(byte)]
+                        output.storeBytes(of: escape.littleEndian, toByteOffset: cleanCount, as: UInt64.self)
+                        output += cleanCount &+ Int(escape &>> 56)
+                        index &+= cleanCount &+ 1
                         continue
                     }
                 }

@@ -119,9 +119,12 @@ private struct XMLWriter {
     }
 
     private func text(_ name: StaticString, _ text: Span<UInt8>, to output: inout [UInt8]) {
-        if XMLText.isCarried(text) {
+        let plainCount: Int = XMLText.plainCount(of: text)
+        let rest: Span<UInt8> = text.extracting(droppingFirst: plainCount)
+        if XMLText.isCarried(rest) {
             open(name, to: &output)
-            XMLText.append(text, to: &output)
+            output.append(text, in: 0..<plainCount)
+            XMLText.append(rest, to: &output)
         } else {
             output.append(UInt8(ascii: "<"))
             output.append(name)

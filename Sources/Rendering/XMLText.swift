@@ -19,6 +19,9 @@ enum XMLText {
         }
     }
 
+    /// Returns how many bytes at the start need neither a check nor a reference.
+    static func plainCount(of text: Span<UInt8>) -> Int { text.withUnsafeBytes { endOfPlainBlocks(from: 0, in: $0) } }
+
     /// Returns nil for one that XML cannot represent.
     @inline(__always) private static func lengthOfCharacter(at index: Int, in source: UnsafeRawBufferPointer) -> Int? {
         let byte: UInt8 = source[index]

@@ -39,6 +39,8 @@ public struct WebSocketFrameReader: Sendable {
         var maskPlace = 0
     }
 
+    private static let growthFactor: Int = 16
+
     private let messageBytesMax: Int
     private let checksText: Bool
     /// The bytes of an incomplete head.
@@ -159,6 +161,7 @@ public struct WebSocketFrameReader: Sendable {
         if current.opcode.isControl {
             WebSocketMask.append(part, current.mask, place: current.maskPlace, to: &control)
         } else {
+            if message.count + count > message.capacity { grow(upTo: current.isFinal ? message.count + current.remaining : messageBytesMax) }
             WebSocketMask.append(part, current.mask, place: current.maskPlace, to: &message)
         }
         current.remaining -= count
@@ -169,6 +172,11 @@ public struct WebSocketFrameReader: Sendable {
         }
         head = nil
         return (current.opcode.isControl ? takeControl(current.opcode) : current.isFinal ? takeMessage() : nil, count)
+    }
+
+    /// Doubling would leave as much freed memory behind as a long message takes. Room that is not used yet takes none.
+    private mutating func grow(upTo byteCountMax: Int) {
+        message.reserveCapacity(min(byteCountMax, Self.growthFactor * message.count))
     }
 
     private mutating func takeMessage() -> Event? {
