@@ -36,6 +36,8 @@ def hold_through_failover(trial: Trial, clients: list[RESPClient], depth: int) -
         for client in clients:
             client.send_all([["INCR", key]] * depth)
         fail_over(trial)
+        # Otherwise the new master's link would be ready in time for few clients, but not for many, whose requests are still being read.
+        trial.gate.catch_up()
         command_gate(trial, "RESUME")
         counts = {client.receive() for client in clients for _ in range(depth)}
         expect(counts, set(range(1, len(clients) * depth + 1)))
