@@ -10,8 +10,8 @@ final class ModelConnection {
     /// The commands since MULTI; nil outside of a transaction.
     var transaction: [[String]]?
     var hasTransactionFailed = false
-    /// The length of each watched list at its WATCH.
-    var watched: [String: Int] = [:]
+    /// Each watched list as it was at its WATCH. Its length could be the same again after a copy from another master.
+    var watched: [String: [String]] = [:]
     /// The parts of a sentinel's report, which may change between two commands.
     var toldEpoch: UInt64 = 0
     var toldMaster: Endpoint?

@@ -160,7 +160,7 @@ struct RedisCommands {
         case "AUTH":
             guard !server.formerPasswords.contains(words.last ?? "") else { return Self.wrongPassword }
             connection.logIn(as: words.count == 3 ? words[1] : "default")
-        case "WATCH": connection.watched[words[1]] = connection.watched[words[1]] ?? length(of: words[1])
+        case "WATCH": connection.watched[words[1]] = connection.watched[words[1]] ?? list(words[1])
         case "UNWATCH": connection.watched = [:]
         case "MULTI": connection.transaction = []
         // These two take the place of a refused write on a subscriber's link.
@@ -212,7 +212,8 @@ struct RedisCommands {
         return .ok
     }
 
-    private func length(of key: String) -> Int { server.data.lists[key]?.count ?? 0 }
+    private func list(_ key: String) -> [String] { server.data.lists[key] ?? [] }
+    private func length(of key: String) -> Int { list(key).count }
 
     private func execute() -> ReplyValue {
         guard let commands = connection.transaction else { return .error("ERR EXEC without MULTI") }
@@ -221,7 +222,7 @@ struct RedisCommands {
         if case .error(let text)? = commands.lazy.compactMap({ refusal(of: $0[0].uppercased()) }).first {
             return .error("EXECABORT Transaction discarded because of: \(text)")
         }
-        guard connection.watched.allSatisfy({ length(of: $0.key) == $0.value }) else { return .null }
+        guard connection.watched.allSatisfy({ list($0.key) == $0.value }) else { return .null }
         return .array(commands.map(run))
     }
 
