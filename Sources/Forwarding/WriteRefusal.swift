@@ -11,10 +11,12 @@ public enum WriteRefusal: CaseIterable, Sendable {
         [true, false].map { (refusal, refusal.reply(toExec: $0)) }
     }
 
+    static let noReplicaCause: StaticString = "NOREPLICAS no replica is in step with the master (writes.without_replica)"
+
     /// The error's code and cause.
     private var cause: String {
         switch self {
-        case .noReplica: "NOREPLICAS no replica is in step with the master (writes.without_replica)"
+        case .noReplica: Self.noReplicaCause.description
         case .cutOff:
             "NOMASTER the master is cut off from a replica and from most sentinels, which may replace it "
                 + "(if they are dead, set sentinel.on_quorum_loss: serve and reload)"

@@ -15,7 +15,11 @@ struct ImpatientCaller {
         self.patience = patience
     }
 
-    func arrived(_ byteCount: Int) { state.heldWrites.arrived(byteCount, now: now, patience: patience) }
+    func arrived(_ byteCount: Int) {
+        noteOutage()
+        state.heldWrites.arrived(byteCount, now: now, patience: patience)
+    }
+
     func lackedMaster() { if client.dispatcher.wait == .link { state.heldWrites.lackedMaster() } }
 
     /// The handshake of a new link is no wait for a master. The input may be old only because the client's own command has blocked.
@@ -26,11 +30,12 @@ struct ImpatientCaller {
     }
 
     /// Input is held too if it waits for replies that cannot come while there is no master.
-    func sweep() { if client.pool.awaited.lacksMaster { state.heldWrites.lackedMaster() } }
+    private func noteOutage() { state.heldWrites.lackedMaster(at: max(client.pool.lackedMasterAt, client.pool.awaited.lackedMasterAt)) }
 
     /// Returns how many bytes of the input must be refused, behind all returned requests; nil if nothing must.
     func abandonedBytes() -> Int? {
         guard client.refusal == nil, client.session.isAtRequest, client.hasPendingRequests else { return nil }
+        noteOutage()
         let hasReturned: Bool = client.hasReturnedRequests
         return state.input.withSpan {
             state.heldWrites.abandonedBytes(of: $0, hasReturned: hasReturned, now: now, patience: patience, client.context.kinds)

@@ -727,7 +727,6 @@ final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
         }
         if dispatcher.departure.isChecked, !waiting.wait.lacksMaster { proceed() }
         guard let slowPath else { return }
-        ImpatientCaller(self)?.sweep()
         slowPath.own?.sweep(now: now)
         if session.isAuthenticated {
             slowPath.loggedOutAt = nil

@@ -26,6 +26,15 @@ import Testing
         #expect(abandoned([(0, write)], at: 5000, lacksMaster: false) == nil)
     }
 
+    @Test("an outage counts for the input that has arrived before it", arguments: [(50, false), (150, true)])
+    func outage(at time: Int, isAbandoned: Bool) {
+        var held = HeldWrites()
+        held.lackedMaster(at: 50)
+        held.arrived(write.count, now: 100, patience: 1000)
+        held.lackedMaster(at: time)
+        #expect(held.abandonedBytes(of: write.span, hasReturned: false, now: 5000, patience: 1000, .standard) == (isAbandoned ? write.count : nil))
+    }
+
     @Test("an EXEC stands for the writes that are queued") func commit() {
         let exec = CommandWriter.encode("EXEC")
         #expect(abandoned([(0, exec)], at: 1000) == exec.count)

@@ -55,8 +55,10 @@ public enum NotMasterReply {
     ]
 
     /// Returns whether `reply` refuses a write for lack of replicas (`min-replicas-to-write`). A newly promoted master has none
-    /// for a moment.
-    public static func wantsReplicas(_ reply: Span<UInt8>) -> Bool { reply.begins(with: "-NOREPLICAS ") }
+    /// for a moment. The proxy's own refusal is final, because the write has had its time.
+    public static func wantsReplicas(_ reply: Span<UInt8>) -> Bool {
+        reply.begins(with: "-NOREPLICAS ") && !reply.extracting(droppingFirst: 1).begins(with: WriteRefusal.noReplicaCause)
+    }
 
     /// Returns whether `reply` ended a blocking command because the server became a replica: nothing was taken, and the server
     /// closes the connection. After CLIENT UNBLOCK, the text is different.

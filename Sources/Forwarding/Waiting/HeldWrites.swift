@@ -15,6 +15,7 @@ public struct HeldWrites {
     private var outwaitedEnd: Int = 0
     /// Only input that has waited for a master is given up. At a slow server, it would run late on a direct connection too.
     private var heldEnd: Int = 0
+    private var lackedMasterAt: Int = .min
     /// The requests up to here need no second look.
     private var harmlessEnd: Int = .min
     /// When the returned requests were sent; nil if no write is among them.
@@ -33,6 +34,13 @@ public struct HeldWrites {
     }
 
     public mutating func lackedMaster() { heldEnd = end }
+
+    /// Notes when the pool last lacked a master. Call it before each arrival and each look.
+    public mutating func lackedMaster(at time: Int) {
+        guard time > lackedMasterAt else { return }
+        lackedMasterAt = time
+        lackedMaster()
+    }
 
     public mutating func returned(_ requests: [ReturnedRequest], sentAt time: Int, _ kinds: CommandKinds) {
         lackedMaster()

@@ -364,6 +364,7 @@ public final class UpstreamLink: StreamSocketDelegate {
     func resumeWriting() {
         guard !isWritingOver, pool.hasRoute else { return }
         if pool.isCutOff, confirmed == nil, heldBackBytes > 0 { pool.recall.add(self, endsBlocking: false) } else { socket?.resumeWriting() }
+        confirmed?.proceed()
     }
 
     /// Stops sending for good. Unsent requests will be sent elsewhere.

@@ -385,6 +385,8 @@ public final class UpstreamPool {
 
     /// Whether a client without a link waits for a master, and not just for a connection.
     public var lacksMaster: Bool { !hasRoute || outage.isReportedGone }
+    /// When a sweep last found that, in monotonic milliseconds.
+    public private(set) var lackedMasterAt: Int = .min
 
     /// Counts a client that begins to wait, if it waits for a master. After the hold it is refused, and does not wait.
     func countAsHeld(_ client: RequestLedger.Owner?) {
@@ -525,6 +527,7 @@ public final class UpstreamPool {
             restsUntil = now + Self.restMilliseconds
             return
         }
+        if lacksMaster { lackedMasterAt = now }
         if gate.isHeldTooLong(now: now, limit: holdMilliseconds) { fence() }
         if outage.isUnreachable { reviewOldLinks(now: now) }
         roundTrip.timePassed(now: now)

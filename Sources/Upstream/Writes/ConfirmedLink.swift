@@ -97,7 +97,8 @@ final class ConfirmedLink: TurnEndWorker {
     func turnEnds() {
         isDue = false
         guard let link, let socket = link.socket else { return }
-        guard bypassedCount <= 0 else {
+        // A write that waited in a held socket would run although its caller has given up meanwhile.
+        guard bypassedCount <= 0, !socket.isWritingHeld else {
             blockedSince = journal.pendingBytes > 0 ? blockedSince ?? now : nil
             return
         }
