@@ -201,6 +201,11 @@ private let value = "$30\r\n\(String(repeating: "x", count: 30))\r\n"
         #expect(text.hasPrefix("HTTP/1.1 \(status)\r\n") && text.contains("Content-Length: 0\r\n\r\n") && !text.contains("Content-Range"))
     }
 
+    @Test("a range sends no EXISTS for a client that may not run it") func withoutExistence() throws {
+        let rules = GatewayRules(access: CommandAccess(rules: [try CommandRule(parsing: "+get +getrange +strlen")], allowsByDefault: false))
+        #expect(try get("/GET/k.txt", rules, fields: "Range: bytes=0-\r\n").command.prefaces.map(\.words) == [["STRLEN", "k"]])
+    }
+
     @Test("a range after the end is 416, a missing value 404, and a value of another type an error")
     func outside() throws {
         let behind = try answered("/GET/k.txt", "Range: bytes=10-\r\n", preface: ":10\r\n", reply: "$0\r\n\r\n").text

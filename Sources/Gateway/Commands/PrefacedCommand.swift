@@ -41,6 +41,8 @@ enum PrefacedCommand {
         let written = CommandWriter.encode([Array("GETRANGE".utf8), key, Array(String(first).utf8), Array(String(last).utf8)])
         var part = GatewayCommand(again: written, database: command.database, command.presentation)
         guard mayRun(part), mayRun(GatewayCommand(again: preface.request, database: command.database, command.presentation)) else { return false }
+        let existence: ReplyPreface = ReplyPreface(.existence, key: key)
+        if mayRun(GatewayCommand(again: existence.request, database: command.database, command.presentation)) { preface.existence = existence }
         part.presentation.setOption(\.preface, preface)
         part.presentation.framing.takesGzip = false
         command = part

@@ -16,15 +16,14 @@ public final class ReplyPreface: Equatable {
 
     let question: Question
     let key: [UInt8]
-    /// The query that goes before a range's.
-    let existence: ReplyPreface?
+    /// The query that goes before a range's; nil if the client may not run it.
+    var existence: ReplyPreface?
     /// The result; nil if there is none yet, or if it was not a number.
     private(set) var number: Int64?
 
     init(_ question: Question, key: [UInt8]) {
         self.question = question
         self.key = key
-        existence = if case .range = question { ReplyPreface(.existence, key: key) } else { nil }
     }
 
     /// The query as a request.
