@@ -1,8 +1,9 @@
 """Real libraries that send everything over one connection write without pause through a planned failover and a crash.
 
 node-redis (Debian) and valkey-glide (PyPI) each append 1,000 numbered values a second to a list, and await no reply before the next call.
-Mastergate has its default settings. After each disturbance, each library must catch up while it goes on sending. The planned failover
-may cause no error and no loss, and the crash no error but UNKNOWN. No value may be stored twice.
+Mastergate has its default settings, except that `failover.hold` is written out, as the manual asks where the timeout of valkey-glide is raised.
+After each disturbance, each library must catch up while it goes on sending. The planned failover may cause no error and no loss, and the
+crash no error but UNKNOWN. No value may be stored twice.
 """
 
 import collections
@@ -137,7 +138,7 @@ def test_libraries_catch_up_after_a_planned_failover_and_a_crash(program, start_
         "valkey-glide": [str(environment("steady-libraries", GLIDE) / "bin/python"), "-c", VALKEY_GLIDE],
     }
     group = SentinelGroup(tmp_path, DOWN_AFTER_MILLISECONDS)
-    ports = start_mastergate(group.flag)
+    ports = start_mastergate(group.flag, "--failover-hold=15s")
     wait("the replicas to follow", group.is_in_sync)
     libraries = [Library(name, command, ports.listen) for name, command in commands.items()]
     for library in libraries:
