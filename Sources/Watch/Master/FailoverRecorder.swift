@@ -124,7 +124,9 @@ package final class FailoverRecorder {
             guard let self else { return }
             let failing: [String] = timelines.keys.filter { self.timelines[$0]?.sampled(counters, now: now) ?? false }
             guard !failing.isEmpty else { return }
-            context.log.warning("commands begin to fail, because no master has come within failover.hold", metadata: ["master": "\(masterName)"])
+            context.log.warning(
+                "commands begin to fail, because no master has come within failover.hold or their library's default timeout",
+                metadata: ["master": "\(masterName)"])
         }
     }
 
