@@ -62,7 +62,8 @@ def measure(program: str, kind: str, count: int, folder: Path) -> bool:
         process: int = programs.start(["prlimit", f"--nofile={OPEN_FILES}", program, "run", *flags, "--http", "off"], log).pid
     wait_for(port, folder)
     sender = Redis(port)
-    sender.command("PING")
+    # A first PING in capitals would mark it as Redisson, whose writes wait for less than 3 s.
+    sender.command("ping")
     memory_before = peak_megabytes(process)
     clients = [socket.create_connection(("127.0.0.1", port)) for _ in range(count)]
     for client in clients:
