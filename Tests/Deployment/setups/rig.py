@@ -202,6 +202,8 @@ class Rig:
 
     def start_proxy(self) -> None:
         settings: dict[str, object] = {"listen.address": self.proxy.address, "client.allow": [SUBNET], "threads": 1, **self.setup.logins.settings}
+        # The judge's clients bring no password, also where Mastergate has one for Redis.
+        settings["client.accepted_gaps"] = ["client.password"]
         settings["sentinel.addresses" if self.sentinels else "cluster"] = [member.address for member in self.sentinels or self.servers]
         self.proxy.start([self.program, "--config", "conf"], [json.dumps(settings, indent=2)])
 
