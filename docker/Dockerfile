@@ -36,7 +36,7 @@ RUN apt-get update \
     && useradd --system --uid 10001 --gid 10001 --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin mastergate
 COPY --from=build /out/mastergate /usr/local/bin/mastergate
 
-ARG VERSION=0.9.0
+ARG VERSION=0.10.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="mastergate" \
       org.opencontainers.image.description="One address that always leads to the Redis master that Sentinel names, over RESP and HTTP" \

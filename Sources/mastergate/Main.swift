@@ -4,7 +4,7 @@ import EventLoop
 /// The program. `mastergate --sentinel HOST:26379` is all that it needs.
 @main
 struct Mastergate: ParsableCommand {
-    static let version = "0.9.0"
+    static let version = "0.10.0"
 
     /// Passes the line of `--version` in pieces. The first long string or array would cost so short a run a twentieth of its time.
     private static func spellVersion(to write: (UnsafePointer<CChar>) -> Void) {

@@ -35,39 +35,7 @@ def _claim_templates(size: str, *, labelled: bool, fast: bool) -> str:
     return json.dumps([{"metadata": metadata, "spec": spec}], sort_keys=True)
 
 
-IN_THE_PROGRAM: list[Accepted | Undocumented] = [
-    Accepted(
-        "v0.9.0",
-        "`failover.empty_master: serve` keeps the former behaviour.",
-        [Change("settings", "failover.empty_master", "serve", "replace")],
-    ),
-    Accepted(
-        "v0.9.0",
-        "set `sentinel.on_quorum_loss: serve`, which keeps the former behaviour.",
-        [Change("settings", "sentinel.on_quorum_loss", "serve", "protect")],
-    ),
-    Accepted("v0.9.0", "`redis.read_max_lag: 0` keeps the former behaviour.", [Change("settings", "redis.read_max_lag", "0", "10s")]),
-    Accepted("v0.9.0", "`http.token_rights` is now `narrow` by default", [Change("settings", "http.token_rights", "replace", "narrow")]),
-    Accepted(
-        "v0.9.0",
-        "`listen.max_arguments: 1048576` keeps the former limit.",
-        [Change("settings", "listen.max_arguments", "1048576", "2147483647")],
-    ),
-    Accepted(
-        "v0.9.0",
-        "At the admin port, a command with an unknown parameter gets 400",
-        [Change("admin routes", "PUT /pause?pool=a", "200 text/plain", "400 text/plain")],
-    ),
-    Undocumented(
-        "v0.9.0",
-        "Both metrics were always 0, and neither Metrics.md nor the dashboard named them.",
-        [
-            Change("metrics", f"{scene}: mastergate_loop_{name}", kind, None)
-            for scene in ("cache", "cluster", "confirmed_writes", "one_server", "replica_reads", "routes_and_mirror", "sentinels", "two_masters")
-            for name, kind in (("guests", "gauge {}"), ("visits_total", "counter {}"))
-        ],
-    ),
-]
+IN_THE_PROGRAM: list[Accepted | Undocumented] = []
 
 IN_THE_CONFIGURATIONS: list[Accepted] = []
 

@@ -16,7 +16,7 @@ from network_policies import NetworkPolicies
 from pod_logs import PodLogs
 
 ROOT = containers.ROOT
-IMAGES = {'pause': 'localhost/pause:1', 'redis': 'docker.io/library/redis:' + image_contents.redis_tag(), 'mastergate': 'docker.io/library/mastergate:0.9.0',
+IMAGES = {'pause': 'localhost/pause:1', 'redis': 'docker.io/library/redis:' + image_contents.redis_tag(), 'mastergate': 'docker.io/library/mastergate:0.10.0',
           'hit-counter': 'docker.io/library/hit-counter:1', 'traefik': kubernetes_ingress.IMAGE}
 # The images that only some scenarios need.
 NEEDED_BY = {'hit-counter': {'demonstration', 'redis_cluster', 'components'}, 'traefik': {'ingress'}}

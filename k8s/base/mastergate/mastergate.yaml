@@ -66,7 +66,7 @@ spec:
             matchLabels: {app.kubernetes.io/name: mastergate}
       containers:
         - name: mastergate
-          image: mastergate:0.9.0
+          image: mastergate:0.10.0
           imagePullPolicy: IfNotPresent
           args: [run, --config, /etc/mastergate/mastergate.yaml]
           ports:

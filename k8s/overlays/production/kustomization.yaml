@@ -40,7 +40,7 @@ secretGenerator:
     files: [secrets/clients]
     options: {disableNameSuffixHash: true}
 images:
-  - {name: mastergate, newName: registry.example.internal/mastergate, newTag: 0.9.0}
+  - {name: mastergate, newName: registry.example.internal/mastergate, newTag: 0.10.0}
 patches:
   - path: ingress.yaml
   - path: spread-sentinels.yaml
