@@ -25,6 +25,8 @@ public struct LinkJournal: ~Copyable {
         public var lacksReplicasSince: Int?
         /// Returns whether to drop the write that begins that many bytes before the end, as nobody awaits it. Nil unless writes have waited for long.
         public var dropsWrite: ((_ bytesLeft: Int, _ mayBlock: Bool) -> Bool)?
+        /// Returns whether the caller of the request that begins there has given up. It changes nothing.
+        public var hasGivenUp: ((_ bytesLeft: Int) -> Bool)?
         /// Returns the marker to make now; nil if there can be none.
         public var marker: (_ database: Int) -> Marker? = { _ in nil }
         /// The tag of the master's markers.
@@ -220,8 +222,8 @@ public struct LinkJournal: ~Copyable {
             refused = (isExec, 0)
             return true
         }
-        // An EXEC that is still to come waits by itself.
-        let isEarly = opens && !conditions.mayWrite && !sorter.isWholeTransaction(rest)
+        // An EXEC that is still to come waits by itself, and one whose caller has given up is refused.
+        let isEarly = opens && !conditions.mayWrite && (!sorter.isWholeTransaction(rest) || conditions.hasGivenUp?(rest.count) == true)
         if waits, !isEarly, !sorter.isInTransaction || isExec, !isAdmitted(writes: writes, to: &output, conditions) {
             guard let waitingSince else { return false }
             let since = conditions.mayWrite ? waitingSince : min(waitingSince, conditions.lacksReplicasSince ?? .max)

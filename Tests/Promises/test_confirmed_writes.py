@@ -136,6 +136,17 @@ def test_master_without_a_replica_takes_writes_only_if_told_to(cell, policy):
     expect(eventually(lambda: '"no replica is in sync"' in json.dumps(status(cell.last_gate))), "the status does not say that there is no replica")
 
 
+@promise(CONFIRMED, [RESP2], where=has_shards, way=["write", "transaction"])
+def test_impatient_library_is_refused_long_before_the_hold_ends(cell, way):
+    client, key = confirming(cell, {"failover.hold": None}), cell.key(shard=cell.layout.bare)
+    # Redis 7.0 would refuse the name, but Mastergate takes note of it.
+    client.call("CLIENT", "SETINFO", "LIB-NAME", "redis-rs")
+    began = time.monotonic()
+    reply = client.pipeline(["MULTI"], ["INCR", key], ["EXEC"])[-1] if way == "transaction" else client.call("INCR", key)
+    expect("NOREPLICAS" in str(reply) and time.monotonic() - began < 10, f"after {time.monotonic() - began:.1f} s: {reply}")
+    expect_equal(client.call("GET", key), None, "the value")
+
+
 @promise(CONFIRMED, where=has_shards, way=["large value", "transaction"])
 def test_whatever_writes_is_refused_without_a_replica(cell, way):
     client, key = confirming(cell, {"failover.hold": "1s"}), cell.key(shard=cell.layout.bare)

@@ -109,7 +109,10 @@ final class ConfirmedLink: TurnEndWorker {
         conditions.lacksReplicasSince = pool.writesHeldSince
         conditions.marker = { [self] in nextMarker(database: $0) }
         conditions.markerTag = confirmation.protection.markerTag ?? ""
-        if isLongAgo(blockedSince) { conditions.dropsWrite = { [self] in dropsWrite(ofLast: $0, mayBlock: $1) } }
+        if isLongAgo(blockedSince) {
+            conditions.dropsWrite = { [self] in dropsWrite(ofLast: $0, mayBlock: $1) }
+            conditions.hasGivenUp = { [self] in hasGivenUp(onLast: $0) }
+        }
         journal.send(to: &output, conditions)
         pool.counters.refusedNoMaster += exchange(&journal.cutOffCount, with: 0)
         blockedSince = journal.isBlocked ? blockedSince ?? now : nil
@@ -122,11 +125,15 @@ final class ConfirmedLink: TurnEndWorker {
     }
 
     private func dropsWrite(ofLast byteCount: Int, mayBlock: Bool) -> Bool {
-        guard let owner = link?.owner, let blockedSince else { return false }
         // Libraries wait longer for a blocking command.
-        guard owner.dropsWrite(ofLast: byteCount) else { return !mayBlock && owner.hasGivenUp(onLast: byteCount, blockedSince: blockedSince) }
+        guard link?.owner?.dropsWrite(ofLast: byteCount) == true else { return !mayBlock && hasGivenUp(onLast: byteCount) }
         pool.context.noteDropped(1, .leftInHold)
         return true
+    }
+
+    private func hasGivenUp(onLast byteCount: Int) -> Bool {
+        guard let owner = link?.owner, let blockedSince else { return false }
+        return owner.hasGivenUp(onLast: byteCount, blockedSince: blockedSince)
     }
 
     private func nextMarker(database: Int) -> Marker? {
