@@ -115,7 +115,8 @@ final class MasterAdmission {
     func admits(_ master: Applicant, holdMilliseconds: Int) -> Bool {
         guard isOn, let replacer else { return true }
         let candidates = replacer.shard(at: context)?.replicas.filter(\.isCandidate).map(\.endpoint) ?? []
-        let others = Set(candidates + master.formerReplicas).union(inherited).subtracting([master.endpoint])
+        // A server that has shown the missing writes stays, also while the arbiter does not list it.
+        let others = Set(candidates + master.formerReplicas + rescue.holders).union(inherited).subtracting([master.endpoint])
         let report = report(of: master, to: replacer)
         let limit = replacer.canBeAsked ? max(holdMilliseconds / 4 * 3, confirms ? Self.limitMillisecondsMin : 0) : Self.lonelyLimitMilliseconds
         if confirms, replacer.isFinishingFailover { rescue.restartClock(now: now) }
