@@ -211,6 +211,7 @@ def without_systemd(folder):
     run('ip', 'link', 'set', 'lo', 'up')
     assert inside('mastergate', 'check-config', CONFIGURATION) == 'ok\n'
     process = start_mastergate()
+    wait('the admin port', lambda: 9379 in listening()[1])
     assert listening() == ({'0100007F'}, {6379, 7379, 9379}), listening()
     process.terminate()
     process.wait(20)
