@@ -75,6 +75,7 @@ struct HoldJudge {
         }
         guard !exceptions.grant(.stalledThread, if: stalls.count > 1 && hasHoldEndedInStall) else { return }
         guard !exceptions.grant(.beyondClientMemory, if: isBeyondClientMemory) else { return }
+        guard !exceptions.grant(.errorAfterLeaving, if: command.isAnsweredAfterLeaving) else { return }
         violations.append("at \(command.answeredAt) \(command.words) is refused after an outage of at most \(waited) ms: \(refusal)")
     }
 }

@@ -1,7 +1,7 @@
 /// Sees that no write is sent whose caller has given up in a hold, although it keeps its connection.
 final class PatienceJudge {
     /// The default timeout of the library that ``ClientHabits/givesUp`` names, and the time that the slowest network takes.
-    private static let patienceMilliseconds = 500 + 150
+    static let patienceMilliseconds = 500 + 150
     /// That timeout less the margin by which the proxy's error comes first.
     private static let refusalMilliseconds = 500 - 75
     private static let samplingMilliseconds = 5

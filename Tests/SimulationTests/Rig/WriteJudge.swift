@@ -21,6 +21,8 @@ final class WriteJudge {
         unowned let client: ModelClient
     }
 
+    private static let notRetried = "without a second try"
+
     /// How often each outcome occurred, so that a test can check that all did.
     private(set) var counts: [String: Int] = [:]
     let exceptions = ExceptionCounts()
@@ -222,7 +224,9 @@ final class WriteJudge {
                 if exceptions.grant(.beyondClientMemory, if: isUnknownRead && client.bytesInFlight(with: command) > Storm.clientMemoryBytes) {
                     continue
                 }
-                if let fault = fault(of: reply, to: command) {
+                // For a library that gives up, the hold is its own timeout.
+                let hasOutlastedCaller = client.habits.givesUp && command.answeredAt - command.sentAt >= PatienceJudge.patienceMilliseconds
+                if let fault = fault(of: reply, to: command), !exceptions.grant(.oldRead, if: fault == Self.notRetried && hasOutlastedCaller) {
                     violations.append("at \(command.answeredAt) \(command.words.map { $0.prefix(20) }) was answered \(reply), \(fault)")
                 }
             }
@@ -263,7 +267,7 @@ final class WriteJudge {
                 return nil
             }
             suspectsLeft -= 1
-            return exceptions.grant(.suspectedRead, if: suspectsLeft >= 0) ? nil : "without a second try"
+            return exceptions.grant(.suspectedRead, if: suspectsLeft >= 0) ? nil : Self.notRetried
         case (.queued, nil): return reply == .simpleString("QUEUED") ? nil : "so it is outside of its transaction"
         case (_, nil), (_, "BUSY"), (.setup, "NOMASTER"), (.read, "NOMASTER"), (.watch, "NOMASTER"), (.unwatch, "NOMASTER"): return nil
         default: return "which is no answer to it"
