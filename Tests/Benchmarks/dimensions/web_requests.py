@@ -121,7 +121,7 @@ def json_arguments(trial: Trial) -> None:
     expect(json.loads(fetch_once(trial, "/", json.dumps(["RPUSH", "list", *trial.names()]).encode())), {"result": trial.size})
 
 
-@Dimension(500_000)
+@Dimension(1_200_000)
 def json_depth(trial: Trial) -> None:
     """The refusal is the work."""
     client = trial.http()
