@@ -31,7 +31,10 @@ extension ControlPlane {
     }
 
     /// Calls `done` when every worker loop has handled all that it was told so far.
-    func awaitLoops(_ done: @escaping () -> Void) { askLoops({ _ in true }) { _ in done() } }
+    func awaitLoops(_ done: @escaping () -> Void) {
+        let question: @Sendable (Worker) -> Bool = { _ in true }
+        askLoops(question) { _ in done() }
+    }
 
     /// Passes the sum of all loops' counters to `done`.
     ///

@@ -204,7 +204,10 @@ package final class ReplicationWatch {
         // A loop waits for its round until its links are cut, so only one for links that will be may go unanswered.
         let asked = all.filter { if case .round(_, let generation) = $0.request { generation == place?.generation && !hasEnded } else { true } }
         if let successor { return successor.add(asked) }
-        guard !isRetired, !hasMoved else { return asked.forEach { $0.answer(time: nil, through: context.events) } }
+        guard !isRetired, !hasMoved else {
+            for each in asked { each.answer(time: nil, through: context.events) }
+            return
+        }
         rounds.add(asked)
         if isIdentified { connection?.ask() }
     }
