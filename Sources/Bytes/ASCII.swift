@@ -15,7 +15,6 @@ public enum ASCII {
         byte &- 0x41 < 26 ? byte &+ 0x20 : byte
     }
 
-    /// Returns whether `byte` is one of `0` to `9`.
     @inlinable public static func isDigit(_ byte: UInt8) -> Bool { byte &- 0x30 < 10 }
 
     /// Returns the value of a hexadecimal digit of either case; nil for any other byte.
@@ -25,7 +24,6 @@ public enum ASCII {
         return upper &- 0x41 < 6 ? upper &- 0x41 &+ 10 : nil
     }
 
-    /// Returns whether `bytes` spell `word`, ignoring case.
     @inlinable public static func equalsIgnoringCase(_ bytes: Span<UInt8>, _ word: StaticString) -> Bool {
         guard bytes.count == word.utf8CodeUnitCount else { return false }
         let expected = UnsafeBufferPointer(start: word.utf8Start, count: word.utf8CodeUnitCount)
@@ -40,13 +38,11 @@ public enum ASCII {
         return true
     }
 
-    /// Returns whether `bytes` begin with `prefix`, ignoring case.
     @inlinable public static func beginsIgnoringCase(_ bytes: Span<UInt8>, with prefix: StaticString) -> Bool {
         let count = prefix.utf8CodeUnitCount
         return bytes.count >= count && equalsIgnoringCase(bytes.extracting(0..<count), prefix)
     }
 
-    /// Returns whether `bytes` spell `word`, ignoring case.
     @inlinable public static func equalsIgnoringCase(_ bytes: [UInt8], _ word: StaticString) -> Bool {
         equalsIgnoringCase(bytes.span, word)
     }

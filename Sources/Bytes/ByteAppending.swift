@@ -5,15 +5,12 @@ extension [UInt8] {
         append(bytes)
     }
 
-    /// Appends the bytes of `text`.
     @inlinable public mutating func append(_ text: StaticString) {
         append(contentsOf: UnsafeBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
     }
 
-    /// Appends the UTF-8 of `text`.
     @inlinable public mutating func append(utf8 text: String) { append(contentsOf: text.utf8) }
 
-    /// Appends a copy of `bytes`.
     @inlinable public mutating func append(_ bytes: Span<UInt8>) {
         bytes.withUnsafeBufferPointer { append(contentsOf: $0) }
     }

@@ -37,7 +37,6 @@ public struct ByteBuffer: ~Copyable {
     /// Calls `body` with the unread bytes, for a callee that takes a pointer. The pointer must not outlast the call.
     @inline(__always) public func withUnsafeBytes<R>(_ body: (UnsafeRawBufferPointer) -> R) -> R { body(readable) }
 
-    /// Appends a copy of `bytes`.
     public mutating func append(_ bytes: UnsafeRawBufferPointer) {
         guard let source = bytes.baseAddress, bytes.count > 0 else { return }
         let block = reserve(bytes.count)
@@ -97,7 +96,6 @@ public struct ByteBuffer: ~Copyable {
         block.tail &+= count
     }
 
-    /// Appends a copy of `bytes`.
     public mutating func append(_ bytes: [UInt8]) { bytes.withUnsafeBytes { append($0) } }
 
     /// Drops the first `count` bytes.

@@ -28,7 +28,6 @@ public enum ByteSearch {
         }
     }
 
-    /// Returns whether `bytes` contain `one` or `other`.
     static func contains(_ one: UInt8, or other: UInt8, _ bytes: Span<UInt8>) -> Bool {
         bytes.withUnsafeBytes { buffer in
             guard buffer.count >= 8 else {

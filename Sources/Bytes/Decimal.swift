@@ -45,12 +45,10 @@ public enum Decimal {
         return count
     }
 
-    /// Appends `value` in decimal digits.
     @inlinable public static func append(_ value: Int, to output: inout [UInt8]) {
         append(Int64(value), to: &output)
     }
 
-    /// Appends `value` in decimal digits.
     @inlinable public static func append(_ value: Int64, to output: inout [UInt8]) {
         var magnitude = value.magnitude
         if value < 0 { output.append(0x2D) }

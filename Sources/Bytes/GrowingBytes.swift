@@ -17,10 +17,8 @@ public struct GrowingBytes: ~Copyable, ByteSink {
 
     deinit { block?.deallocate() }
 
-    /// Number of bytes.
     public var count: Int { block?.tail ?? 0 }
 
-    /// Calls `body` with the bytes.
     public func withSpan<R>(_ body: (Span<UInt8>) throws -> R) rethrows -> R {
         let bytes = UnsafeRawBufferPointer(start: block?.bytes, count: count)
         return try body(bytes.bindMemory(to: UInt8.self).span)

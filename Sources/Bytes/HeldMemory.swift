@@ -20,7 +20,6 @@ public enum HeldMemory {
 
 /// A share of ``HeldMemory`` for data outside a ``ByteBuffer``. It is released with its owner.
 public struct HeldBytes: ~Copyable {
-    /// Bytes counted.
     public private(set) var count = 0
     private let isUnfinished: Bool
 
@@ -32,7 +31,6 @@ public struct HeldBytes: ~Copyable {
         if isUnfinished { HeldMemory.addUnfinished(-count) }
     }
 
-    /// Sets the number of bytes held.
     public mutating func change(to bytes: Int) {
         let difference = bytes - count
         guard difference != 0 else { return }

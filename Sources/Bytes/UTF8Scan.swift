@@ -1,6 +1,5 @@
 /// UTF-8 validation (Unicode 15, table 3-7).
 public enum UTF8Scan {
-    /// Returns whether `bytes` are valid UTF-8.
     public static func isValid(_ bytes: Span<UInt8>) -> Bool { (try? UTF8Span(validating: bytes)) != nil }
 
     /// Returns the length of the sequence at `index`, which must be a byte above 127. For an invalid sequence it is the length of

@@ -245,7 +245,6 @@ public struct HTTPIntake {
         }
     }
 
-    /// Returns the step for `plan`.
     @inline(always) private mutating func planned(_ plan: consuming GatewayPlan, _ command: borrowing GatewayCommand) -> Step {
         took(plan, command)
         return .plan(plan)

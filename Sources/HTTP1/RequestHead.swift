@@ -24,9 +24,7 @@ public struct RequestHead: Equatable, Sendable {
     /// Whether the client waits for `100 Continue`; never for HTTP/1.0 (RFC 9110, section 10.1.1).
     public internal(set) var expectsContinue = false
 
-    /// The value of `Host`.
     @HeadPlace public internal(set) var host: Range<Int>?
-    /// The value of `Authorization`.
     @HeadPlace public internal(set) var authorization: Range<Int>?
     /// The value of the first `If-None-Match`.
     @HeadPlace public internal(set) var ifNoneMatch: Range<Int>?
@@ -46,7 +44,6 @@ public struct RequestHead: Equatable, Sendable {
     /// Whether there is an `If-Match`, an `If-Unmodified-Since` or a `Content-Range`.
     public internal(set) var hasPrecondition: Bool = false
     var signs: SenderSigns = []
-    /// The range of the field lines.
     public internal(set) var fieldLines = 0..<0
     /// The value of `Upgrade` if `Connection` lists it; otherwise the field is not meant for us (RFC 9110, section 7.8).
     public var upgrade: Range<Int>? { connectionUpgrade ? upgradeValue : nil }

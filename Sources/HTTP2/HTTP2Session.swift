@@ -143,7 +143,6 @@ public final class HTTP2Session {
         }
     }
 
-    /// Resets the stream.
     public func reset(_ stream: Int32, _ reason: ResetReason) {
         guard state.pointee.streams.removeValue(forKey: stream) != nil else { return }
         nghttp2_submit_rst_stream(session, UInt8(NGHTTP2_FLAG_NONE.rawValue), stream, reason.code)
@@ -174,7 +173,6 @@ public final class HTTP2Session {
 
     // MARK: State
 
-    /// Number of open streams.
     public var streamCount: Int { state.pointee.streams.count }
     /// The stream whose request head is incomplete; 0 while the start of the connection is still incomplete, nil if there is
     /// none.

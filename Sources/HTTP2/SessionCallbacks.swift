@@ -143,7 +143,6 @@ enum SessionCallbacks {
         }
     }
 
-    /// Handles a sent frame.
     private static func sent(_ frame: UnsafePointer<nghttp2_frame>, _ state: UnsafeMutablePointer<SessionState>, _ session: OpaquePointer?) {
         switch nghttp2_frame_type(rawValue: UInt32(frame.pointee.hd.type)) {
         case NGHTTP2_RST_STREAM:

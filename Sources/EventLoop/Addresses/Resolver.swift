@@ -6,7 +6,6 @@ import Glibc
 ///
 /// `/etc/hosts`, search domains and Kubernetes' `ndots` therefore work as in every other program.
 public enum Resolver {
-    /// 127.0.0.1
     public static let loopbackV4 = IPAddress("127.0.0.1")
 
     /// Resolves all addresses of `endpoint`, in the resolver's order. `done` is called on another thread; or at once if the host

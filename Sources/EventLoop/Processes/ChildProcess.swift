@@ -81,7 +81,6 @@ public final class ChildProcess {
         return lines
     }
 
-    /// Whether the process is still running.
     public var isRunning: Bool {
         var status: Int32 = 0
         if exitStatus == nil, waitpid(processID, &status, WNOHANG) == processID { exitStatus = status }

@@ -4,11 +4,9 @@ import Glibc
 /// Notifications to systemd, if it started the service with `Type=notify`: datagrams to the socket named by `NOTIFY_SOCKET`
 /// (sd_notify(3)). Otherwise these functions do nothing.
 public enum ServiceNotification {
-    /// Reports that the service is ready.
     public static func ready() { send("READY=1\n") }
     /// Reports that the configuration is being reloaded; ``ready()`` follows.
     public static func reloading() { send("RELOADING=1\nMONOTONIC_USEC=\(MonotonicClock.nowMicroseconds())\n") }
-    /// Reports that the service is stopping.
     public static func stopping() { send("STOPPING=1\n") }
 
     /// Reports that another process is the service's main process and is ready.

@@ -43,7 +43,6 @@ extension StreamSocket {
         return true
     }
 
-    /// Returns the buffer for the next read.
     @inline(__always) func bufferForRead() -> UnsafeMutableRawBufferPointer {
         guard let extras, extras.shortReadsLeft > 0 else { return loop.receiveBuffer }
         extras.shortReadsLeft -= 1

@@ -273,7 +273,6 @@ public final class StreamSocket: SocketEventHandler {
         if phase != .handshaking { readEvent?.remove() }
     }
 
-    /// Resumes reading.
     public func resumeReading() {
         isReadingWanted = true
         guard phase == .open, input != .ended else { return }

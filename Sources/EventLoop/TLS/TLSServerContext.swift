@@ -20,7 +20,6 @@ public struct TLSServerContext: Sendable {
     }
 
     private let context: TLSContext
-    /// Timeout of the handshake.
     let handshakeTimeoutMilliseconds: Int
 
     /// - Parameter offersHTTP2: whether the handshake may select HTTP/2 (``StreamSocket/hasAgreedOnHTTP2``).
@@ -48,7 +47,6 @@ public struct TLSServerContext: Sendable {
     /// Seconds until the server certificate expires; negative once it has expired. Nil if unknown.
     public var certificateSecondsLeft: Int? { context.certificateSecondsLeft }
 
-    /// Returns a server connection on `fd`.
     func connection(fd: Int32, client: SocketAddress) throws(IOError) -> TLSConnection {
         let (connection, ssl) = try context.connection(fd)
         connection.client = client

@@ -117,7 +117,6 @@ struct CrossSlotRead {
 
     private static func isNumbered(_ name: String) -> Bool { name == "SINTERCARD" || name.hasPrefix("Z") }
 
-    /// Returns the requests for the values of `keys`.
     private static func values(_ keys: [[UInt8]], _ manner: Manner) -> [Part] {
         keys.map { Part(slot: manner.slot($0.span), request: CommandWriter.encode([Array("GET".utf8), $0])) }
     }

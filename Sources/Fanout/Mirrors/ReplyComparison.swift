@@ -20,7 +20,6 @@ public final class ReplyComparison {
         RequestArguments.all(of: request).dropFirst(2).contains { word in incomparableOptions.contains { CommandWord.equals(word, $0) } }
     }
 
-    /// The command's name.
     public let name: String
     private let isOrdered: Bool
     /// Whether the client speaks RESP3. The link to a mirror speaks RESP2, so only the values count, not their types or nesting.

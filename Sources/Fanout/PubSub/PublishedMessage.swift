@@ -32,7 +32,6 @@ public struct PublishedMessage {
         isAboutKeys = Self.eventPrefixes.contains { bytes.extracting(channel).begins(with: $0) }
     }
 
-    /// Returns whether messages about keys may belong to `topic`.
     static func mayBeAboutKeys(_ topic: ChannelTopic) -> Bool {
         guard topic.isPattern else { return topic.kind == .channel && eventChannels.contains { topic.name.starts(with: $0) } }
         let literal = topic.name.prefix { !"*?[\\".utf8.contains($0) }

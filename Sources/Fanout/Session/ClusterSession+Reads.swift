@@ -120,7 +120,6 @@ extension ClusterSession {
             }
     }
 
-    /// Returns whether the awaited reply is one of a replica.
     func isOfReplica(_ awaited: ReplyLane.Awaited, from node: ClusterMap.Node) -> Bool {
         awaited.isRead && awaited.slot >= 0 && !awaited.isAsking && !map.masters.contains(node)
     }

@@ -106,7 +106,6 @@ public final class ClusterSession {
     /// Returns the number of replies that `node` owes.
     public func awaitedCount(of node: ClusterMap.Node) -> Int { lanes.first { $0.node == node }?.awaited.count ?? 0 }
 
-    /// Number of unanswered requests.
     public var unansweredCount: Int { pending.count + (holdsUpRequests ? 1 : 0) }
     /// The place of the request whose answer is passed on next.
     public var nextAnsweredPlace: Int { pending.head }
@@ -120,7 +119,6 @@ public final class ClusterSession {
     /// Whether a request could not be sent yet.
     public var holdsRequests: Bool { !waiting.isEmpty }
     public var waitingCount: Int { waiting.count }
-    /// Bytes of requests that wait.
     public internal(set) var waitingBytes = 0
     /// The memory of requests that wait, and of what is kept of those in flight, in bytes.
     public var heldRequestBytes: Int { pending.records.reduce(heldWaiting.count) { $0 + $1.keptBytes + ($1.answer?.requestBytes ?? 0) } }
@@ -417,7 +415,6 @@ public final class ClusterSession {
         return ServerRequest(request, pool: pool, map.routes, commands, protocolVersion: protocolVersion)
     }
 
-    /// The database of the request that is being sent.
     var sentDatabase: Int { databases.ofSentRequest ?? sender.database }
 
     private func standaloneRewriting(in pool: Int) -> StandaloneRewriting? {

@@ -14,7 +14,6 @@ public struct ClientNumber: Hashable, Sendable {
     private static let mark = 1 << 50
     private static let (loopsMax, slotsMax, generationsMax) = (1 << 6, 1 << 20, 1 << 24)
 
-    /// Creates the number of the client `owner` on a loop.
     public init(loop: Int, _ owner: RequestLedger.Owner) {
         let (slot, generation) = (Int(owner.slot), Int(owner.generation) % Self.generationsMax)
         let isNamed = loop < Self.loopsMax && slot < Self.slotsMax

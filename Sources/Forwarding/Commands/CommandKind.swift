@@ -89,7 +89,6 @@ public enum CommandKind: UInt8, Sendable, CaseIterable {
     /// Source: CVE-2025-67733
     public var mayForgeReplies: Bool { callsScript || self == .scriptLoad }
 
-    /// How the reply is translated.
     public var translation: ReplyTranslation? {
         switch self {
         case .scan: .cursor

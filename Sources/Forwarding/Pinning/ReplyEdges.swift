@@ -38,7 +38,6 @@ public struct ReplyEdges: Sendable {
     /// The reply's first byte; 0 if nothing has arrived.
     public var marker: UInt8 { headCount > 0 ? head[0] : 0 }
 
-    /// Whether the reply is `+OK`.
     var isOK: Bool { begins(with: "+OK\r\n") }
     /// Whether the reply is `+QUEUED`: the command is now part of a transaction.
     var isQueued: Bool { begins(with: "+QUEUED\r\n") }

@@ -126,7 +126,6 @@ struct HelloRequest: Equatable {
     static func options(_ arguments: [[UInt8]]) -> [[UInt8]] { HelloRequest(arguments).options }
 }
 
-/// The kinds of subscriptions.
 public enum SubscriptionKind: Int, CaseIterable, Sendable {
     case channel, pattern, shard
 
@@ -242,7 +241,6 @@ struct ExpectationQueue {
 
     func contains(_ expectation: ReplyExpectation) -> Bool { entries.all.contains { $0.expectation == expectation } }
 
-    /// Replaces the first expectation.
     mutating func replaceFirst(_ expectation: ReplyExpectation) {
         guard let first = entries.first else { return }
         if first.expectation == .blocking { blockingCount -= 1 }

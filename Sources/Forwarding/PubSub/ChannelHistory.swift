@@ -17,11 +17,9 @@ public struct ChannelHistory {
     private var messages: [ChannelTopic: [Message]] = [:]
     /// The channel of each message, oldest first. Entries of dropped messages are skipped.
     private var order = FirstInFirstOut<(topic: ChannelTopic, number: UInt64)>()
-    /// Number of messages kept.
     private var keptCount = 0
     /// Memory that they take, in bytes.
     public private(set) var bytes = 0
-    /// The number of the last message.
     public private(set) var lastNumber: UInt64 = 0
 
     /// - Parameters:

@@ -119,7 +119,6 @@ public enum KeptRequest {
         return false
     }
 
-    /// Returns the kind of `request`.
     public static func kind(of request: Span<UInt8>, _ kinds: CommandKinds) -> CommandKind {
         Request(in: request, kinds)?.kind ?? .unknown
     }

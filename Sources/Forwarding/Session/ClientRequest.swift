@@ -40,7 +40,6 @@ struct ClientRequest {
         }
     }
 
-    /// How its reply is translated.
     var translation: ReplyTranslation? { kind == .namesClient ? NamedClient(arguments).map(ReplyTranslation.client) : kind.translation }
 
     /// Returns a CLIENT TRACKING … REDIRECT with the link's id in place of a client number; any other request unchanged.

@@ -14,7 +14,6 @@ public enum LocalReply {
             + "to authenticate the client and select the RESP protocol version at the same time\r\n").utf8)
     static let invalidName = Array("-ERR Client names cannot contain spaces, newlines or special characters.\r\n".utf8)
 
-    /// Returns the null of the protocol version.
     public static func null(protocolVersion: Int) -> [UInt8] { Array((protocolVersion == 3 ? "_\r\n" : "$-1\r\n").utf8) }
 
     /// Returns Redis's error for a wrong number of arguments.

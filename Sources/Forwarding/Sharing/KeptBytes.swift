@@ -11,7 +11,6 @@ struct KeptBytes: ~Copyable {
 
     var count: Int { copies.count &+ adopted.count &- adoptedStart }
 
-    /// Appends a copy of `bytes`.
     @inline(__always) mutating func append(_ bytes: UnsafeRawBufferPointer) {
         if !adopted.isEmpty { copyAdopted() }
         if !copies.appendIfRoom(bytes) { copies.append(bytes) }
@@ -29,7 +28,6 @@ struct KeptBytes: ~Copyable {
         all.withUnsafeBytes { copies.append(UnsafeRawBufferPointer(rebasing: $0[start...])) }
     }
 
-    /// Calls `body` with all kept bytes.
     func withSpan<R>(_ body: (Span<UInt8>) throws -> R) rethrows -> R {
         adopted.isEmpty ? try copies.withSpan(body) : try body(adopted.span.extracting(droppingFirst: adoptedStart))
     }

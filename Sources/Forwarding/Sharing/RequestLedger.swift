@@ -81,7 +81,6 @@ public struct RequestLedger: ~Copyable {
         return replyCount == count && byteCount == requests.count
     }
 
-    /// Bytes of the kept requests.
     public var keptBytes: Int { requests.count }
 
     /// Frees the memory that was kept for the next requests, unless some are unanswered.
@@ -219,7 +218,6 @@ public struct RequestLedger: ~Copyable {
         return count
     }
 
-    /// Returns whether `owner` awaits a reply.
     public func awaits(_ owner: Owner) -> Bool {
         for index in 0..<used where ring[(head &+ index) & mask].owner == owner { return true }
         return false

@@ -27,7 +27,6 @@ public struct SharedLinkSession: ~Copyable {
         case disownedRead
         /// A reply answers no request, so the link is unusable.
         case surplus
-        /// The link is unusable.
         case failed(String)
     }
 

@@ -9,7 +9,6 @@ public enum ReplyTranslation: Sendable, Equatable {
     /// The result of CLIENT KILL or CLIENT UNBLOCK for a client of the proxy (``NamedClient``).
     case client(NamedClient)
 
-    /// The kind of the command.
     public var kind: CommandKind {
         switch self {
         case .cursor: .scan

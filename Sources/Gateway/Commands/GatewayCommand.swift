@@ -125,7 +125,6 @@ public struct GatewayCommand: Equatable {
         }
     }
 
-    /// Runs the command as the Redis user `user`.
     public mutating func run(as user: RedisUser?) {
         if let user { presentation.setOption(\.redisUser, user) }
     }

@@ -45,7 +45,6 @@ enum BearerToken {
         return token
     }
 
-    /// The rights of a token.
     enum Rights { case all, readOnly, none }
 
     static func rights(of token: Span<UInt8>, _ rules: GatewayRules) -> Rights { grant(of: token, rules).rights }

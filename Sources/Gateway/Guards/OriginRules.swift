@@ -5,7 +5,6 @@ import HTTP1
 /// itself always may.
 /// Source: https://fetch.spec.whatwg.org/#http-cors-protocol
 public struct OriginRules: Sendable, Equatable {
-    /// Whether all pages are allowed.
     public let allowsAll: Bool
     private let origins: [[UInt8]]
 
@@ -31,7 +30,6 @@ public struct OriginRules: Sendable, Equatable {
     /// Returns the origin with that number, as browsers write it; nil if there is none.
     func name(_ number: UInt16) -> [UInt8]? { number > 0 && Int(number) <= origins.count ? origins[Int(number) - 1] : nil }
 
-    /// Returns whether pages of `origin` are allowed.
     public func allows(_ origin: Span<UInt8>) -> Bool { allowsAll || number(of: origin) > 0 }
 
     /// Returns whether a request comes from a page that is not allowed. Clients other than browsers don't mention pages.

@@ -132,9 +132,7 @@ enum CommandPath {
     /// The delimiters in a path after the database, found in one pass.
     private struct Marks {
         var slashes = 0
-        /// End of the first segment.
         var firstEnd: Int
-        /// Start of the last segment.
         var lastStart: Int
         /// The last dot in the last segment.
         var lastDot: Int?

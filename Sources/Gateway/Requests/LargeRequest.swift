@@ -21,10 +21,8 @@ public final class LargeRequest {
         self.body = body
     }
 
-    /// Size of the body in bytes.
     public var bodyBytes: Int { body.count }
 
-    /// Returns the framing of the response.
     public func framing(_ rules: GatewayRules) -> ResponseFraming {
         let headBytes = headBytes
         return ResponseFraming.ofRefusal(head, in: headBytes.span, rules)

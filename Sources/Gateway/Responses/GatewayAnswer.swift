@@ -159,7 +159,6 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     /// 405: the method does not run commands.
     public static let methodNotAllowed = GatewayAnswer(
         status: 405, message: "commands are run with GET, HEAD, POST and PUT", fields: "Allow: GET, HEAD, POST, PUT, OPTIONS\r\n")
-    /// 501: the method is unknown.
     public static let unknownMethod = GatewayAnswer(status: 501, message: "this method is not known here")
     /// 405: GET may only read.
     public static let readOnlyMethod = GatewayAnswer(

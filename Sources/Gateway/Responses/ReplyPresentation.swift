@@ -19,7 +19,6 @@ public struct ReplyPresentation: Equatable {
         if options !== nil { options = nil }
     }
 
-    /// Sets the command's name.
     @inline(always) mutating func setName(_ name: Span<UInt8>) {
         label = CommandLabel(name)
         if label.isTooLong { setLongName(name) }
@@ -102,7 +101,6 @@ public struct ReplyPresentation: Equatable {
     /// Stores the reply to the preface.
     public func takePreface(_ reply: Span<UInt8>) { options?.values.preface?.take(reply) }
 
-    /// Changes one option.
     mutating func setOption<Value>(_ path: WritableKeyPath<PresentationOptions.Values, Value>, _ value: Value) {
         var values = options?.values ?? PresentationOptions.Values()
         values[keyPath: path] = value
@@ -121,7 +119,6 @@ public final class PresentationOptions: Equatable {
         public var filename: [UInt8]?
         /// `?jsonp=` or `?callback=`: the function that receives the JSON. Validated; may be empty.
         public var callback: [UInt8]?
-        /// The value of `If-None-Match`.
         public var ifNoneMatch: [UInt8]?
         /// The values of `If-Match`.
         var ifMatch: [UInt8]?

@@ -12,7 +12,6 @@ public struct EventStream: Equatable {
     private let shown: ReplyPresentation
     /// The presentation of an ordinary response, if there is no stream after all.
     public var presentation: ReplyPresentation { shown }
-    /// Whether the events are Server-Sent Events.
     public let isServerSent: Bool
 
     public init(_ shown: ReplyPresentation, isServerSent: Bool) {

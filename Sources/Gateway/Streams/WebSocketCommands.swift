@@ -130,7 +130,6 @@ public enum WebSocketAnswer {
         enclose(from: start, in: &output)
     }
 
-    /// Appends a frame with a text.
     public static func append(text: StaticString, to output: inout [UInt8]) {
         let start = output.count
         output.append(text)

@@ -10,7 +10,6 @@ public final class GatewayBatch {
     }
 
     public let answer: BatchAnswer
-    /// The number of its commands.
     public var commandCount: Int { ends.count }
     private let written: [UInt8]
     /// Commands that are too large to be copied when their turn comes. They are extracted in advance.
