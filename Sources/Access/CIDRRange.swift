@@ -47,7 +47,6 @@ public struct CIDRRange: Hashable, Sendable, CustomStringConvertible {
         address.family == base.family && address.masked(toPrefix: prefixLength) == base
     }
 
-    /// Returns whether all addresses of `other` are in the range.
     public func contains(_ other: CIDRRange) -> Bool { other.prefixLength >= prefixLength && contains(other.base) }
 
     /// All addresses of IPv4 and of IPv6.

@@ -6,7 +6,6 @@ enum CommandAliases {
         ("slowlog|len", "commandlog|len"), ("slowlog|reset", "commandlog|reset"),
     ]
 
-    /// Returns the other names of `commands`.
     static func of(_ commands: [CommandRule.CommandName]) -> [CommandRule.CommandName] {
         let names: Set<String> = Set(commands.map(\.text))
         let others: [String] = pairs.flatMap { (names.contains($0) ? [$1] : []) + (names.contains($1) ? [$0] : []) }

@@ -18,7 +18,6 @@ public struct Credentials: Sendable, Equatable {
 
     private let userBytes: [UInt8]
 
-    /// All valid passwords.
     public var passwords: [Secret] { [password] + more }
 
     /// The same credentials as those of a document.

@@ -18,7 +18,6 @@ public enum ProxyHeader {
 
     private static let signature: [UInt8] = [0x0D, 0x0A, 0x0D, 0x0A, 0x00, 0x0D, 0x0A, 0x51, 0x55, 0x49, 0x54, 0x0A]
 
-    /// Parses the header at the start of `bytes`.
     public static func parse(_ bytes: Span<UInt8>) -> Outcome {
         guard bytes.count > 0 else { return .incomplete }
         if bytes[0] == signature[0] { return parseBinary(bytes) }

@@ -1,7 +1,6 @@
 /// A Redis ACL user that runs the commands of a login.
 public final class RedisUser: Sendable, Equatable {
     public let name: [UInt8]
-    /// The user's password in Redis.
     public let password: Secret
 
     public init(name: [UInt8], password: Secret) {

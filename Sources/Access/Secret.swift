@@ -9,10 +9,8 @@ public struct Secret: Sendable, Equatable {
 
     public init(_ bytes: [UInt8]) { self.bytes = bytes }
 
-    /// Creates a secret from the UTF-8 of `text`.
     public init(utf8 text: String) { bytes = Array(text.utf8) }
 
-    /// Whether the secret is empty.
     public var isEmpty: Bool { bytes.isEmpty }
 
     /// The bytes themselves, for code that must send them. Not for logs, errors or replies.

@@ -264,7 +264,6 @@ public struct KeyCache {
 
     // MARK: Changes
 
-    /// Notes that Redis has reported a change of `key`.
     public mutating func reportedChange(of key: Span<UInt8>) { reported[KeyVersions.place(of: key)] &+= 1 }
 
     /// Forgets everything, because changes may not have been reported.

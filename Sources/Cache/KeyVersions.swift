@@ -25,7 +25,6 @@ public final class KeyVersions: Sendable {
     /// Returns a number that has changed if a key at `place` may have.
     @inline(__always) func version(at place: Int) -> UInt32 { counters[place].load(ordering: .acquiring) &+ all.load(ordering: .acquiring) }
 
-    /// Notes that a key may have changed.
     public func changed(_ key: TouchedKey) {
         switch key {
         case .any: all.wrappingAdd(1, ordering: .sequentiallyConsistent)

@@ -27,7 +27,6 @@ struct ReplyTable {
         fileprivate var offset: UInt32 = 0
     }
 
-    /// A record that was found.
     struct Record {
         fileprivate let position: Position
         fileprivate var head: Head

@@ -3,7 +3,6 @@ import Logging
 import Observability
 import Settings
 
-/// The TLS contexts for connections to one pool.
 package struct UpstreamTLSContexts: Sendable {
     /// For connections to Redis; nil for plain ones.
     package fileprivate(set) var redis: TLSClientContext?
@@ -66,7 +65,6 @@ package struct TLSContexts: Sendable {
         http = attempt { () throws(IOError) in try Self.front(settings.http.tls, settings, offersHTTP2: settings.http.speaksHTTP2) }
     }
 
-    /// The contexts for connections to the pool `name`.
     package subscript(pool name: String) -> UpstreamTLSContexts { pools[name] ?? UpstreamTLSContexts() }
 
     /// Seconds until the first of the certificates expires that are shown to Redis, and to the sentinels.

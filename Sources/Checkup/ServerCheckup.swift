@@ -18,11 +18,9 @@ final class ServerCheckup {
     private var accessAudit: AccessAudit?
     /// Whether a failover would involve other servers, so that the access of sentinels, replicas and users matters.
     var hasPeers = false
-    /// Whether the next audit lists the clients.
     var listsClients = false
     private var refusedLogins: Set<LoginSettings> = []
     private var onceAcceptedLogins: Set<LoginSettings> = []
-    /// Whether this replica has the key of an allowed restoration.
     private(set) var hasRestoreKey: Bool = false
     private var memoryErrorCount: Int?
     private var memoryErrorAt: Int?

@@ -20,7 +20,6 @@ package struct JSONObject: Encodable, ExpressibleByDictionaryLiteral {
 
     package func encode(to encoder: any Encoder) throws { try members.mapValues(Member.init).encode(to: encoder) }
 
-    /// The object as one line.
     package var line: String {
         let encoder: JSONEncoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]

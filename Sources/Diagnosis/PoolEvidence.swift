@@ -92,7 +92,6 @@ package struct PoolEvidence {
 
     var servers: [ServerEvidence] { groups.flatMap { [$0.master] + $0.replicas } }
 
-    /// The reports of the sentinels that answer.
     var reports: [SentinelReport] { sentinels.compactMap(\.report) }
 
     /// Who should take over from a dead master. A forced failover asks the sentinel with the lowest id.

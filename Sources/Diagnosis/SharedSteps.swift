@@ -1,6 +1,5 @@
 import Observability
 
-/// Steps that several fixes share.
 extension Fix.Step {
     /// Replicas copy whatever data their master has when it comes back.
     static let deadMaster: Fix.Step = .precaution(
@@ -14,7 +13,6 @@ extension Fix.Step {
         "If no replica can be added, set `writes.without_replica: accept`. The price is that a failover can lose the writes of that time."
     static let checkPeerLogin: Fix.Step = "If the sentinels all run, check their sentinel-user and sentinel-pass, and the network between them."
 
-    /// Returns the steps that come before a restart of `server`.
     static func beforeRestart(of server: String, in pool: PoolEvidence) -> [Fix.Step] {
         guard !pool.groups.flatMap(\.replicas).contains(where: { $0.address == server }) else { return [] }
         return ["First let a replica take over from \(server). A master that restarts can lose data, also at its replicas."]

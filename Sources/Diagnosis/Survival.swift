@@ -29,7 +29,6 @@ struct Survival {
         return pool.reports.first?.monitored?.description
     }
 
-    /// The masters that answer.
     var groups: [PoolEvidence.Group] { pool.groups.filter { $0.master.state.isServing && $0.master.vitals?.isSentinel != true } }
 
     /// Returns what fails if the members with the addresses `lost` end now; nothing if there is a master afterwards, and it takes writes.

@@ -173,7 +173,6 @@ package final class LocalCluster {
         return address.elements?.last?.text.flatMap(UInt16.init)
     }
 
-    /// Returns the node that listens at `port`.
     package func server(at port: UInt16) -> Node? { servers.first { $0.port == port } }
 
     /// The addresses of the sentinels, in the format of `--sentinel`.

@@ -8,7 +8,6 @@ package struct ClientFacts: Sendable, Equatable {
     package var database = 0
     /// Time since its last activity.
     package var idleMilliseconds: Int
-    /// Memory held for the client.
     package var heldBytes: Int
     package var isWaiting = false
 

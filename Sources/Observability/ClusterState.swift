@@ -10,7 +10,6 @@ package struct ClusterState: Sendable, Equatable {
         package var pool: Int?
         /// The config epoch under which it claims its slots.
         package var epoch: Int
-        /// The links to it.
         package var linkCount = 0
         /// The name of the master's state.
         package var state = ""

@@ -39,7 +39,6 @@ package struct CommandSamples: Sendable {
         byName.values[index].sumMicroseconds += microseconds
     }
 
-    /// Adds another loop's samples.
     package mutating func add(_ other: CommandSamples) {
         byName.merge(other.byName) {
             Count(

@@ -5,7 +5,6 @@ package final class DurationHistogram {
 
     package init() {}
 
-    /// Records a duration.
     package func record(_ microseconds: Int) { counts.record(microseconds) }
 }
 

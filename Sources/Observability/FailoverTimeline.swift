@@ -42,7 +42,6 @@ package struct FailoverRecord: Sendable, Equatable {
     package internal(set) var switchedAfterMilliseconds: Int?
     /// What happened to links and commands in the meantime.
     package internal(set) var linksCut = 0
-    /// How many clients have waited.
     package internal(set) var clientsHeld = 0
     /// Time from the first sign until commands were seen to be refused; nil if none were.
     var failingAfterMilliseconds: Int?
@@ -166,7 +165,6 @@ package struct FailoverTimeline: Sendable {
         }
     }
 
-    /// Adds a loss to the record in progress.
     package mutating func lost(_ loss: WriteLoss, now: Int) {
         note(loss.text, from: "mastergate", now: now)
         current?.lostBytes += loss.bytes

@@ -6,7 +6,6 @@ package enum Front: Int, Sendable, CaseIterable {
     package var name: String { self == .resp ? "resp" : "http" }
 }
 
-/// A number for each front.
 package struct FrontCounts: Sendable, Equatable {
     private var resp = 0
     private var http = 0

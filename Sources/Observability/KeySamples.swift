@@ -43,7 +43,6 @@ package struct KeySamples: Sendable {
             }
     }
 
-    /// Adds another loop's samples.
     mutating func add(_ other: KeySamples) {
         (total, sampleCount) = (total + other.total, sampleCount + other.sampleCount)
         counts.merge(other.counts, uniquingKeysWith: +)

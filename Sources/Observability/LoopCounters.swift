@@ -28,7 +28,6 @@ package struct LoopCounters: Sendable, Equatable {
     private var httpCloses: [String: Int] = [:]
     /// Commands that were accepted and never sent to Redis, by the name of the reason for which their connection has ended.
     package var droppedCommands: [String: Int] = [:]
-    /// Unsent bytes to clients.
     package var clientBufferBytes = 0
     /// HTTP requests refused before they reached Redis, with status 403 and 421.
     package var httpForbidden = 0
@@ -49,7 +48,6 @@ package struct LoopCounters: Sendable, Equatable {
     package var pools: [PoolCounters] = []
     /// The counters of the nodes of clusters, by the index of their pool. In ``pools`` they belong to their cluster.
     package private(set) var nodes: [PoolCounters] = []
-    /// The sum over all pools.
     package var allPools: PoolCounters { pools.reduce(into: PoolCounters()) { $0.add($1) } }
 
     package init() {}
@@ -57,7 +55,6 @@ package struct LoopCounters: Sendable, Equatable {
     /// Returns the number of HTTP responses with a status from `hundreds` × 100 to `hundreds` × 100 + 99.
     package func httpResponses(hundreds: Int, _ format: HTTPFormat) -> Int { responses[hundreds * HTTPFormat.allCases.count + format.rawValue] }
 
-    /// Adds another loop's counters.
     package mutating func add(_ other: LoopCounters) {
         connections.add(other.connections)
         connectionsTotal.add(other.connectionsTotal)

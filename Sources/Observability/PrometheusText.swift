@@ -13,7 +13,6 @@ package struct PrometheusText {
         text += "# HELP \(name) \(help)\n# TYPE \(name) \(kind.rawValue)\n"
     }
 
-    /// Adds a value of the metric `name`.
     package mutating func sample(_ name: String, labels: [(String, String)] = [], _ value: Int) {
         text += name + Self.text(labels) + " \(value)\n"
     }

@@ -71,7 +71,6 @@ package struct StatusFacts: Sendable {
     /// Whom the processes from before an upgrade still serve, as text; nil if none runs.
     package var formerProcesses: String?
     package var state = State.serving
-    /// The state as text.
     package var stateText = ""
     /// The worst come first.
     package var findings: [Finding] = []

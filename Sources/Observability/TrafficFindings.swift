@@ -56,7 +56,6 @@ package struct TrafficFindings: Sendable {
         errors[errors[kind] != nil || errors.count < Self.errorKindsMax ? kind : "other", default: 0] += times
     }
 
-    /// Adds another loop's findings.
     package mutating func add(_ other: TrafficFindings) {
         samples.add(other.samples)
         ranking.add(other.ranking)

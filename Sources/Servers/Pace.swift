@@ -8,7 +8,6 @@ package enum Pace {
     package static let shutdownSign: Int = 50
     /// For a server that may return as a second master, or that is changing its role.
     package static let returning: Int = 100
-    /// For the permit of a restoration.
     package static let permit: Int = 100
     /// The shortest regular interval for INFO, which keeps it below ten a second.
     package static let information: Int = 110

@@ -17,7 +17,6 @@ package struct ReplicationReport: Sendable, Equatable {
     package var master: Endpoint?
     /// Whether a replica has ever followed its present master, since it started.
     package var hasFollowed: Bool
-    /// The replicas of a master.
     package var replicas: [Endpoint]
     /// Those of them that have missed the acknowledgement which is due each second.
     package var silentReplicas: Set<Endpoint> = []

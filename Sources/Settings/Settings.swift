@@ -49,7 +49,6 @@ package struct Settings: Sendable, Equatable {
     package var http: HTTP
     package var admin: Admin
     package var client: Client
-    /// Timeout of a client's TLS handshake.
     package var handshakeTimeoutMilliseconds: Int
     package var memory: Memory
     package var failover: Failover
@@ -159,7 +158,6 @@ package struct Settings: Sendable, Equatable {
     package struct Listen: Sendable, Equatable {
         /// As configured; empty if off.
         package var addresses: [ListenAddress]
-        /// File mode of Unix sockets.
         package var unixMode: Int
         /// Listeners with TLS, as configured; empty if off.
         package var tlsAddresses: [ListenAddress]
@@ -219,11 +217,9 @@ package struct Settings: Sendable, Equatable {
         package var effectiveTLSAddresses: [ListenAddress] { tlsExposure.effective(tlsAddresses, guarded: guarded) }
     }
 
-    /// The HTTP gateway.
     package struct HTTP: Sendable, Equatable {
         /// As configured; empty if off.
         package var addresses: [ListenAddress]
-        /// File mode of Unix sockets.
         package var unixMode: Int
         /// Listeners with TLS, as configured; empty if off.
         package var tlsAddresses: [ListenAddress]
@@ -447,7 +443,6 @@ package struct Settings: Sendable, Equatable {
         package var requestsMax: Int
         /// Empty for standard error.
         package var file: String
-        /// Whether each line is synced to disk.
         package var syncsEachLine: Bool
         /// Most bytes of lines waiting to be written.
         package var queueBytes: Int

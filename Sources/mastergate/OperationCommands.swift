@@ -123,7 +123,6 @@ struct ResumeCommand: ParsableCommand {
     func run() throws { try admin.give("resume", to: masterName) }
 }
 
-/// `mastergate reload`: reloads the configuration.
 struct ReloadCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "reload", abstract: "Read the configuration and its secrets again, without closing a connection.",

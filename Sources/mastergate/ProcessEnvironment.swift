@@ -1,7 +1,6 @@
 // `environ` is a C global, which Swift considers unsafe. It is read once, before any thread starts.
 @preconcurrency import Glibc
 
-/// The environment of the process.
 enum ProcessEnvironment {
     /// Returns all variables. If a name occurs twice, the first one counts, as for getenv.
     static func variables() -> [String: String] {

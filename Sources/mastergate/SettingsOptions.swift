@@ -1,7 +1,6 @@
 import ArgumentParser
 import Settings
 
-/// Flags for the configuration files.
 struct FileOptions: ParsableArguments {
     @Option(help: ArgumentHelp("Read settings from this YAML file (MASTERGATE_CONFIG)", valueName: "file"))
     var config: String?

@@ -1,6 +1,5 @@
 import RESP
 
-/// A consumer group.
 package struct StreamGroup {
     /// An entry that is not yet acknowledged.
     struct Delivery {

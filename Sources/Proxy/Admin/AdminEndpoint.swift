@@ -308,7 +308,6 @@ final class AdminEndpoint {
     }
 }
 
-/// A response of the admin port.
 struct AdminPage {
     var status: Int
     var contentType = "text/plain; charset=utf-8"

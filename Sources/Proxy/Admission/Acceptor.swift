@@ -35,7 +35,6 @@ final class Acceptor {
     var admission: Admission
     /// Applies to new connections on TLS listeners.
     var tls: TLSContexts
-    /// Whether ``stop()`` was called.
     private var hasStopped = false
     /// Connections of proxies whose PROXY header has not arrived completely.
     private var preambles: [ObjectIdentifier: PreambleReader] = [:]

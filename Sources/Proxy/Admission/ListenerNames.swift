@@ -10,6 +10,5 @@ struct ListenerNames: Sendable {
         all = ([nil] + addresses.map(\.masterName)).distinct
     }
 
-    /// Returns the index of a listener's name.
     func index(of name: String?) -> Int { all.firstIndex(of: name) ?? 0 }
 }

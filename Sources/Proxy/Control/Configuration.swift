@@ -72,7 +72,6 @@ final class Configuration {
     /// reading is in doubt.
     func hasChangedFiles() -> Bool { current.isInDoubt || stamps.contains { FileStamp($0.key) != $0.value } }
 
-    /// Applies the log level of the current settings.
     func applyLogLevel() { threshold.level = Logger.Level(current.settings.log.level) }
 
     /// Sets the log level until the settings are read again. Returns false if `name` is not a level.

@@ -177,7 +177,6 @@ final class ControlPlane {
             awaitsDocuments: configuration.current.awaitsDocuments)
     }
 
-    /// Most names that are remembered.
     private static let serviceNamesMax = 10_000
 
     /// Applies the settings and TLS files that were read again.

@@ -201,7 +201,6 @@ final class Worker {
 
     // MARK: Clients
 
-    /// All clients.
     private var clients: [any FrontConnection] { (0..<context.clients.slotCount).compactMap { context.clients[slot: $0] } }
 
     /// - Parameter service: the index of the service that the client has connected to.

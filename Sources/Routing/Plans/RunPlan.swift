@@ -40,7 +40,6 @@ public struct RunPlan {
     /// The slot of the first key, or the index of its route.
     let way: Int
     private(set) var keyCount = 1
-    /// Whether all keys have the route of the first.
     private(set) var hasOneRoute = true
     private var onlyReads: Bool
 

@@ -120,12 +120,10 @@ public final class KeyRoutes: Sendable, Equatable {
     public let hasMirrors: Bool
     /// Whether any mirror gets reads as well.
     let mirrorsReads: Bool
-    /// Whether any mirror's replies are compared.
     public let comparesReplies: Bool
 
     /// One for each pool and hash tag of the standalone routes.
     public let standaloneServers: [StandaloneServer]
-    /// Whether every route is standalone.
     public let areAllStandalone: Bool
     /// The routes in databases 1 and up; empty without standalone routes.
     private let otherDatabases: [KeyRoutes]
@@ -215,7 +213,6 @@ public final class KeyRoutes: Sendable, Equatable {
 
     func renamesKeys(of pool: Int) -> Bool { renaming.contains { $0.pool == pool } }
 
-    /// Returns the name by which the servers know `key`.
     public func serverName(of key: Span<UInt8>) -> [UInt8] { route(of: key)?.serverName(of: key) ?? [UInt8](key) }
 
     /// Returns the pools that may have keys that match a client's `pattern`; at least one.

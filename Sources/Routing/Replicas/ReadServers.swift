@@ -16,7 +16,6 @@ public struct ReadServers: Sendable, Equatable {
 
     public struct Replica: Sendable, Equatable {
         public let node: ClusterMap.Node
-        /// Whether it follows the master.
         public let isConnected: Bool
         /// It has everything that was written before this time, in monotonic milliseconds; 0 if that is not known.
         public let coveredUntil: Int

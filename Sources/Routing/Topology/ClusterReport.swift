@@ -25,7 +25,6 @@ public struct ClusterReport: Equatable, Sendable {
         public let isReachable: Bool
         /// Whether the reporting node has a connection to it.
         public let isConnected: Bool
-        /// The id of a replica's master.
         public let masterID: String?
         /// When the reporting node last heard from it, in milliseconds since 1970.
         public let heardAt: Int

@@ -4,10 +4,8 @@ import Bytes
 ///
 /// Source: https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#key-distribution-model
 public enum HashSlot {
-    /// Number of slots.
     public static let count = 16_384
 
-    /// Returns the slot of `key`.
     public static func of(_ key: Span<UInt8>) -> Int {
         var checksum = checksum(of: key)
         if checksum.hasBrace { checksum = Self.checksum(of: key.extracting(hashedPart(of: key))) }

@@ -29,7 +29,6 @@ public final class ShardMap: Sendable {
     public let commands: CommandRoutes
     public let hasClusters: Bool
     public let hasMovingSlots: Bool
-    /// Whether any route is standalone.
     public let hasStandaloneRoutes: Bool
     /// The master that has every key under the client's name, without a mirror; nil if there is none.
     public let masterOfAllKeys: Node?

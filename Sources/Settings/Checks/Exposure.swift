@@ -24,7 +24,6 @@ extension Settings.Listen {
         credentials != nil || !allowlist.isEmpty || tls?.requiresClientCertificate == true || effectiveTLSAddresses.allSatisfy(\.isLocal)
     }
 
-    /// Returns whether clients may choose `service` by its name.
     package func mayChoose(_ service: Settings.Service) -> Bool { service.credentials != nil || guardsNamedServices }
 }
 
@@ -34,7 +33,6 @@ extension Settings.HTTP {
         anyCredentials != nil || !allowlist.isEmpty || (effectiveAddresses + effectiveTLSAddresses).allSatisfy(\.isLocal)
     }
 
-    /// Returns whether clients may choose `service` by its name.
     package func mayChoose(_ service: Settings.Service) -> Bool { service.credentials != nil || guardsNamedServices }
 }
 

@@ -21,7 +21,6 @@ struct DocumentMessage {
     /// A field with one of these names in it may ask for a password, so it must not be passed over.
     private static let namesOfLogins = ["auth", "plain", "secret", "password"]
 
-    /// Returns the `spec` of `object`.
     static func spec(of object: KubernetesObject, _ fields: [String], _ warnings: Warnings) throws(DocumentFault) -> Self {
         let root = YAMLNode(content: .mapping(object.root.members.filter { !$0.key.hasPrefix("x-") }), place: object.root.place)
         for member in root["metadata"]?.members ?? [] where member.key != "namespace" && NearestName.find(member.key, among: ["namespace"]) != nil {

@@ -1,6 +1,5 @@
 import Bytes
 
-/// The fields of a Secret.
 struct SecretDocument {
     private var fields: [String: String] = [:]
 

@@ -59,7 +59,6 @@ package struct SettingKey: Sendable {
         return "\(summary) (\(shown)\(environmentNames.joined(separator: " or ")))"
     }
 
-    /// The prefix of all environment variables.
     package static let environmentPrefix = "MASTERGATE_"
 
     /// All settings, in the order in which they are printed.
@@ -68,12 +67,10 @@ package struct SettingKey: Sendable {
         + adminKeys
         + clientKeys + processKeys
 
-    /// Returns the setting at `path`.
     static func named(_ path: String) -> SettingKey? { byPath[path] }
 
     private static let byPath = Dictionary(all.map { ($0.path, $0) }, uniquingKeysWith: { first, _ in first })
 
-    /// The names of all sections.
     static let sections = Set(all.compactMap(\.section))
 }
 

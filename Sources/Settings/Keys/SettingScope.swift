@@ -4,7 +4,6 @@ package struct SettingScope: Hashable, Sendable {
     package enum Kind: String, CaseIterable, Sendable {
         case pools, services
 
-        /// The word for one entry.
         var noun: String { self == .pools ? "pool" : "service" }
 
         /// The settings that an entry may have, by their path below its name, each with the global setting that it replaces.

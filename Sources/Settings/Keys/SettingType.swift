@@ -21,7 +21,6 @@ package enum SettingType: Equatable, Sendable {
     case path
     /// A password, given directly or as `file:PATH` or `env:NAME`; empty for none.
     case secret
-    /// Several secrets.
     case secrets
     case boolean
     case integer(ClosedRange<Int>)
@@ -37,7 +36,6 @@ package enum SettingType: Equatable, Sendable {
     case fileMode
     /// One of these words.
     case choice([String])
-    /// Names of masters.
     case masterNames
     /// Several `host:port` and `unix:/path`.
     case servers(defaultPort: UInt16)
@@ -49,7 +47,6 @@ package enum SettingType: Equatable, Sendable {
     case listener
     /// CIDR ranges and addresses.
     case ranges
-    /// Several texts.
     case texts(TextKind)
     /// Host names as in the `Host` field.
     case hostNames

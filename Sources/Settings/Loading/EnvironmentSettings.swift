@@ -1,6 +1,5 @@
 import Bytes
 
-/// Reads the settings in environment variables.
 enum EnvironmentSettings {
     /// Variables of the program that are no settings.
     private static let others = ["MASTERGATE_CONFIG", "MASTERGATE_PREDECESSOR"]

@@ -139,7 +139,6 @@ package struct ResolvedSettings: Sendable {
     /// Returns where `key` is written, for error messages.
     func path(of key: SettingKey) -> String { self[entryOf: key]?.path ?? key.path }
 
-    /// Returns the value of `key`.
     subscript(key: SettingKey) -> SettingValue {
         guard let value = self[entryOf: key]?.value else {
             preconditionFailure("Cannot read \(key.path), which the registry lacks or whose default is wrong")
@@ -150,7 +149,6 @@ package struct ResolvedSettings: Sendable {
     /// Returns the value of `key`; nil if it belongs to a pool or service that does not set it.
     func value(of key: SettingKey) -> SettingValue? { self[entryOf: key]?.value }
 
-    /// Returns the source of the value of `key`.
     package func source(of key: SettingKey) -> SettingSource { self[entryOf: key]?.source ?? .standard }
 
     /// Returns whether the user has given `key` a value, even if that equals the default.

@@ -6,7 +6,6 @@ package enum SettingSource: Hashable, Sendable, CustomStringConvertible {
     case file(name: String, line: Int, column: Int)
     /// The configuration file as a whole, if no position can be given.
     case wholeFile(name: String)
-    /// An environment variable.
     case environment(String)
     /// A flag, including its dashes.
     case flag(String)

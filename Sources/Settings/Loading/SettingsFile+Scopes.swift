@@ -1,6 +1,5 @@
 /// `pools` and `services`: named entries with their own settings.
 extension SettingsFile {
-    /// Reads the section `kind`.
     mutating func read(_ node: YAMLNode, as kind: SettingScope.Kind) {
         switch node.content {
         case .null: return

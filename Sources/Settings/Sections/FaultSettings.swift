@@ -34,7 +34,6 @@ extension Settings {
             return nil
         }
 
-        /// The fault as YAML.
         package var yaml: String {
             let delay = delayMilliseconds > 0 ? ", delay: \(Quantity.duration.text(delayMilliseconds))" : ""
             let names = commands.isEmpty ? "" : ", commands: [\(commands.map(QuotedText.yaml).joined(separator: ", "))]"
@@ -63,7 +62,6 @@ enum Percentage {
 
 /// `faults`: a list of mappings.
 extension SettingsFile {
-    /// The most faults of a service.
     static let faultsMax = 256
 
     mutating func readFaults(_ node: YAMLNode, _ key: SettingKey) {

@@ -16,7 +16,6 @@ extension Settings {
         /// Whether replicas may answer its reads.
         package var asksReplicas = false
 
-        /// The route as YAML.
         var yaml: String {
             let prefix = prefix.isEmpty ? "" : "prefix: \(QuotedText.yaml(prefix)), "
             let copies = mirrors.isEmpty ? "" : ", mirrors: [\(mirrors.map(\.yaml).joined(separator: ", "))]"
@@ -61,7 +60,6 @@ extension SettingKey {
 
 /// `routes`: a list of mappings.
 extension SettingsFile {
-    /// The most routes of a service.
     private static let routesMax = 4096
 
     mutating func readList(_ node: YAMLNode, _ key: SettingKey) {

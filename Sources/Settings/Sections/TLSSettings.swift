@@ -41,7 +41,6 @@ extension Settings {
         package var clientAuthentication: ClientAuthentication
         package var strength = TLSStrength()
 
-        /// Whether every client needs a certificate.
         package var requiresClientCertificate: Bool { clientAuthorityPath != nil && clientAuthentication == .required }
     }
 }

@@ -51,7 +51,6 @@ struct YAMLPlace: Hashable, Sendable {
     func inFile(_ name: String) -> SettingSource { .file(name: name, line: line, column: column) }
 }
 
-/// An error in a YAML text.
 struct YAMLError: Error, Hashable {
     let place: YAMLPlace
     /// The key, if the error concerns one.
@@ -63,7 +62,6 @@ struct YAMLError: Error, Hashable {
     func inFile(_ name: String) -> SettingsError { SettingsError(place.inFile(name), key: key, message) }
 }
 
-/// Collects the entries of a mapping.
 struct YAMLEntries {
     private(set) var all: [YAMLNode.Entry] = []
     private var indices: [String: Int] = [:]

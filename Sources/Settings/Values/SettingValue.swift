@@ -1,7 +1,6 @@
 import Access
 import Bytes
 
-/// The typed value of a setting.
 package enum SettingValue: Equatable, Sendable {
     case text(String)
     case secret(SecretReference)

@@ -124,7 +124,6 @@ final class ReconnectingStream: StreamSocketDelegate {
         streamOpened(socket)
     }
 
-    /// Sends `bytes` if the connection is open.
     func send(_ bytes: [UInt8]) { if case .open(let socket) = state, !bytes.isEmpty { socket.send(bytes) } }
 
     /// Resets the backoff. Call it when the server has proved to be usable.

@@ -169,7 +169,6 @@ package class ServerContext {
         ErrorText.refusesPassword(error) && sentinelLogin.refused(login, now: loop.nowMilliseconds)
     }
 
-    /// The names of the settings with the links' credentials.
     package var linkCredentials: LoginSettings { LoginSettings(prefix: "\(settingsPrefix).") }
 
     /// The names of the settings with the credentials of the watch's own connections.

@@ -9,11 +9,9 @@ import Settings
 package final class WatchedPool {
     package fileprivate(set) var name: String
     package let context: WatchContext
-    /// The pool's settings.
     package fileprivate(set) var settings: Settings.Pool
     /// A node shares the watch of its pool.
     package fileprivate(set) var watch: any PoolWatch
-    /// The pool that this is a node of.
     private unowned let parent: WatchedPool?
     /// The nodes that it has or has had.
     package fileprivate(set) var nodes: [WatchedPool] = []
