@@ -5,9 +5,9 @@ import Settings
 
 package struct UpstreamTLSContexts: Sendable {
     /// For connections to Redis; nil for plain ones.
-    package fileprivate(set) var redis: TLSClientContext?
+    package var redis: TLSClientContext?
     /// For connections to the sentinels; nil for plain ones.
-    package fileprivate(set) var sentinel: TLSClientContext?
+    package var sentinel: TLSClientContext?
 }
 
 /// The TLS contexts for clients, Redis and the sentinels, created from the configured files. Each connection uses the context that is
@@ -103,48 +103,33 @@ package struct TLSContexts: Sendable {
             pools = [:]
             return []
         }
-        var problems: [String?] = []
-        let former = exchange(&pools, with: [:])
+        var problems: [String] = []
+        var renewed: [String] = []
+        /// Returns the result of `read`, or `former` if the files cannot be used.
+        func renew<Context>(_ leg: String, _ former: Context?, _ read: () throws -> Context?) -> Context? {
+            do {
+                let context = try read()
+                renewed.append(leg)
+                return context
+            } catch {
+                log.error("TLS files not usable; the previous ones stay in use", metadata: ["leg": "\(leg)", "error": "\(error)"])
+                problems.append("\(leg): TLS files not usable; the previous ones stay in use: \(error)")
+                return former
+            }
+        }
+        let formerPools = exchange(&pools, with: [:])
         for leg in legs {
-            var contexts = leg.pools.first.flatMap { former[$0] } ?? UpstreamTLSContexts()
-            if leg.redis == nil { contexts.redis = nil }
-            if leg.sentinel == nil { contexts.sentinel = nil }
-            if leg.redis != nil {
-                problems.append(
-                    Self.renew("\(leg.name)redis", &contexts.redis, &renewedLegs, log) { () throws(IOError) in try Self.upstream(leg.redis) })
-            }
-            if leg.sentinel != nil {
-                problems.append(
-                    Self.renew("\(leg.name)sentinel", &contexts.sentinel, &renewedLegs, log) { () throws(IOError) in try Self.upstream(leg.sentinel) }
-                )
-            }
+            let former = leg.pools.first.flatMap { formerPools[$0] }
+            let contexts = UpstreamTLSContexts(
+                redis: leg.redis == nil ? nil : renew("\(leg.name)redis", former?.redis) { try Self.upstream(leg.redis) },
+                sentinel: leg.sentinel == nil ? nil : renew("\(leg.name)sentinel", former?.sentinel) { try Self.upstream(leg.sentinel) })
             for name in leg.pools { pools[name] = contexts }
         }
-        if listen != nil {
-            problems.append(Self.renew("listen", &listen, &renewedLegs, log) { () throws(IOError) in try Self.front(settings.listen.tls, settings) })
-        }
-        if http != nil {
-            problems.append(
-                Self.renew("http", &http, &renewedLegs, log) { () throws(IOError) in
-                    try Self.front(settings.http.tls, settings, offersHTTP2: settings.http.speaksHTTP2)
-                })
-        }
+        if listen != nil { listen = renew("listen", listen) { try Self.front(settings.listen.tls, settings) } }
+        if http != nil { http = renew("http", http) { try Self.front(settings.http.tls, settings, offersHTTP2: settings.http.speaksHTTP2) } }
+        renewedLegs = renewed
         Self.warnOfReadableKeys(settings, log)
-        return problems.compactMap(\.self)
-    }
-
-    /// Replaces `context` with the result of `read`. Returns the error if the files cannot be used.
-    private static func renew<Context>(
-        _ leg: String, _ context: inout Context?, _ renewed: inout [String], _ log: Logger, _ read: () throws(IOError) -> Context?
-    ) -> String? {
-        do throws(IOError) {
-            context = try read()
-            renewed.append(leg)
-            return nil
-        } catch {
-            log.error("TLS files not usable; the previous ones stay in use", metadata: ["leg": "\(leg)", "error": "\(error)"])
-            return "\(leg): TLS files not usable; the previous ones stay in use: \(error)"
-        }
+        return problems
     }
 
     private static func upstream(_ settings: Settings.UpstreamTLS?) throws(IOError) -> TLSClientContext? {
