@@ -24,9 +24,7 @@ public struct AccessRestriction: Sendable, Equatable {
     public func allows(channel: Span<UInt8>, isPattern: Bool) -> Bool {
         guard let channelPatterns else { return true }
         guard isPattern else { return channelPatterns.contains { GlobPattern.matches($0.span, channel) } }
-        var pattern: [UInt8] = []
-        pattern.append(channel)
-        return channelPatterns.contains(pattern)
+        return channelPatterns.contains([UInt8](channel))
     }
 
     public func allows(key: Span<UInt8>) -> Bool {

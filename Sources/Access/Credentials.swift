@@ -41,9 +41,8 @@ public struct Credentials: Sendable, Equatable {
     /// not reveal which one was wrong.
     public func verify(user name: Span<UInt8>, password candidate: Span<UInt8>) -> Bool {
         let isPasswordRight = matches(candidate)
-        let isUserRight =
-            user == nil
-            ? name.isEmpty || isDefault(name) : ConstantTimeComparison.isEqual(name, to: userBytes) || (isDocumented && isDefault(name))
+        let isDefault = name.spells(Self.defaultUser)
+        let isUserRight = user == nil ? name.isEmpty || isDefault : ConstantTimeComparison.isEqual(name, to: userBytes) || (isDocumented && isDefault)
         return isPasswordRight && isUserRight
     }
 
@@ -59,12 +58,5 @@ public struct Credentials: Sendable, Equatable {
 
     public static func == (left: Credentials, right: Credentials) -> Bool {
         left.user == right.user && left.passwords == right.passwords && left.isDocumented == right.isDocumented
-    }
-
-    private func isDefault(_ name: Span<UInt8>) -> Bool {
-        guard name.count == Self.defaultUser.utf8CodeUnitCount else { return false }
-        let expected = UnsafeBufferPointer(start: Self.defaultUser.utf8Start, count: name.count)
-        for index in 0..<name.count where name[index] != expected[index] { return false }
-        return true
     }
 }

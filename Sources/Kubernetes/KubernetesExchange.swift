@@ -1,6 +1,5 @@
 import EventLoop
 import HTTP1
-import Settings
 
 /// A connection to the API server of Kubernetes, over which requests are sent one after another.
 final class KubernetesExchange: StreamSocketDelegate {

@@ -32,9 +32,8 @@ struct Mastergate: ParsableCommand {
         version: versionLine,
         subcommands: [
             RunCommand.self, DemoCommand.self, CheckConfigCommand.self, DoctorCommand.self, ConvertConfigCommand.self, ReferenceCommand.self,
-            HealthCommand.self,
-            StatusCommand.self, ReloadCommand.self, UpgradeCommand.self, FailoverCommand.self, PauseCommand.self, ResumeCommand.self,
-            AllowRestoreCommand.self, RulesCommand.self, MigrateCommand.self,
+            HealthCommand.self, StatusCommand.self, ReloadCommand.self, UpgradeCommand.self, FailoverCommand.self, PauseCommand.self,
+            ResumeCommand.self, AllowRestoreCommand.self, RulesCommand.self, MigrateCommand.self,
         ],
         defaultSubcommand: RunCommand.self)
 
@@ -87,12 +86,8 @@ struct Mastergate: ParsableCommand {
     static var swiftVersion: String {
         #if compiler(>=6.4)
             "6.4 or later"
-        #elseif compiler(>=6.3)
-            "6.3"
-        #elseif compiler(>=6.2)
-            "6.2"
         #else
-            "6.1"
+            "6.3"
         #endif
     }
 }

@@ -148,7 +148,7 @@ final class AdminEndpoint {
 
     /// Returns a page for browsers. Its policy allows only the page's own style and script.
     private func document(_ html: (_ nonce: String) -> String) -> AdminPage {
-        let nonce = String(control.random(), radix: 36) + String(control.random(), radix: 36)
+        let nonce = String(UInt64.random(in: 0 ... .max), radix: 36) + String(UInt64.random(in: 0 ... .max), radix: 36)
         var page = AdminPage(status: 200, contentType: "text/html; charset=utf-8", text: html(nonce))
         page.policy =
             "default-src 'none'; style-src 'nonce-\(nonce)'; script-src 'nonce-\(nonce)'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"

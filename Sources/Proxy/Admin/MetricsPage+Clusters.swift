@@ -2,7 +2,6 @@ import Observability
 import Watch
 
 extension MetricsPage {
-    /// Adds the metrics about the nodes of Redis Clusters.
     static func appendClusters(_ control: ControlPlane, _ counters: LoopCounters, to page: inout PrometheusText) {
         let clusters = control.pools.current.compactMap { pool in control.cluster(of: pool).map { (pool.name, $0) } }
         func each(_ name: String, _ kind: PrometheusText.Kind, _ help: String, _ value: (ClusterState.Shard) -> Int) {

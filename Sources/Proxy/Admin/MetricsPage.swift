@@ -32,19 +32,15 @@ enum MetricsPage {
     }
 
     private static func appendFindings(_ findings: [Finding], to page: inout PrometheusText) {
-        let name = "mastergate_findings"
-        page.metric(name, .gauge, "Findings of this kind; mastergate status has their texts and fixes.")
-        let groups = Dictionary(grouping: findings) { [$0.pool, $0.id, $0.severity.name] }
-        for (values, group) in groups.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
-            page.sample(name, labels: Array(zip(["name", "id", "severity"], values)), group.count)
-        }
+        let groups = Dictionary(grouping: findings) { [$0.pool, $0.id, $0.severity.name] }.sorted { $0.key.lexicographicallyPrecedes($1.key) }
+        let samples: PrometheusText.Samples = groups.map { (Array(zip(["name", "id", "severity"], $0.key)), $0.value.count) }
+        page.add("mastergate_findings", .gauge, "Findings of this kind; mastergate status has their texts and fixes.", samples)
     }
 
     private static func appendCertificates(_ tls: TLSContexts, to page: inout PrometheusText) {
         let left = Front.allCases.compactMap { front in tls[front]?.certificateSecondsLeft.map { (front.name, $0) } } + tls.clientCertificatesLeft
-        let name = "mastergate_certificate_remaining_seconds"
-        page.metric(name, .gauge, "Seconds until a certificate of Mastergate expires: for clients, for Redis or for the sentinels.")
-        for (front, seconds) in left { page.sample(name, labels: [("front", front)], seconds) }
+        let help = "Seconds until a certificate of Mastergate expires: for clients, for Redis or for the sentinels."
+        page.add("mastergate_certificate_remaining_seconds", .gauge, help, left.map { ([("front", $0)], $1) })
     }
 
     private static func appendServerCertificates(_ control: ControlPlane, to page: inout PrometheusText) {

@@ -55,7 +55,6 @@ final class ControlPlane {
         log.warning("a name no longer resolves, so its last address stays in use", metadata: ["name": "\(name.host)", "error": "\(error)"])
     }
     private(set) var documents: KubernetesWatch?
-    private var generator = SystemRandomNumberGenerator()
     /// Whether the process is ending and therefore no longer ready.
     var isDraining = false
     /// Handlers for answers from other loops; see ``expectAnswers(_:)``.
@@ -231,8 +230,6 @@ final class ControlPlane {
     }
 
     var awakeMailboxes: [Mailbox<Worker>] { workerMailboxes.indices.filter { !dormantLoops.contains($0) }.map { workerMailboxes[$0] } }
-
-    func random() -> UInt64 { generator.next() }
 }
 
 extension ControlPlane: WatchEvents {
@@ -258,7 +255,7 @@ extension ControlPlane: WatchEvents {
 
     func routingChanged() {
         let plan = plan
-        for worker in workerMailboxes { worker.post { $0.nodesChanged(plan) } }
+        for worker in workerMailboxes { worker.post { $0.apply(plan) } }
     }
 
     func clusterChanged(_ map: ClusterMap, ofPool pool: Int) {

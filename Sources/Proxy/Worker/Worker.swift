@@ -76,7 +76,7 @@ final class Worker {
     // MARK: Pools and services
 
     /// Applies the current pools and services. Connected clients follow their service.
-    private func apply(_ plan: LoopPlan) {
+    func apply(_ plan: LoopPlan) {
         let formerMaps = context.services.map { $0.pool.serverGroup?.map }
         for (index, pool) in plan.pools.enumerated() {
             var upstream = UpstreamSettings(pool.settings)
@@ -175,9 +175,6 @@ final class Worker {
             if pool.isBeingReplaced { pool.expectMasterAnew() }
         }
     }
-
-    /// Adds the pools of new nodes.
-    func nodesChanged(_ plan: LoopPlan) { apply(plan) }
 
     /// Applies new settings. Connected clients stay, with the rules that their session began with.
     ///

@@ -1,5 +1,3 @@
-import Bytes
-
 /// The files with documents, and what was good in them when they were last read.
 ///
 /// A file may be read while someone writes or renames it, and what is missing then may have asked for a password.

@@ -1,5 +1,4 @@
 import Access
-import Bytes
 
 /// The Kubernetes documents that are read as rules, and what is remembered of them from one reading to the next.
 ///
