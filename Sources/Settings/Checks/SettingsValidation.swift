@@ -98,7 +98,7 @@ struct SettingsValidation {
             if masters.contains(name) {
                 errors.append(SettingsError(place, key: "pools.\(name)", "has the name of a master of sentinel.master_names"))
             }
-            if own[.sentinelMasterNames].names.count > 1 { add(.sentinelMasterNames, "expected one name", in: own) }
+            if own[.sentinelMasterNames].texts.count > 1 { add(.sentinelMasterNames, "expected one name", in: own) }
             checkUsers(own)
             checkCertificates(own)
             checkOrders(own)

@@ -123,8 +123,7 @@ package enum SettingType: Equatable, Sendable {
         case .fileMode: "mode"
         case .choice(let words): words.joined(separator: "|")
         case .masterNames: "names"
-        case .servers: "host:port,..."
-        case .endpoints: "host:port,..."
+        case .servers, .endpoints: "host:port,..."
         case .listeners: "[name=]addr:port,..."
         case .listener: "addr:port"
         case .ranges: "cidr,..."

@@ -230,7 +230,7 @@ extension Settings.Sentinel {
     fileprivate init(_ values: ResolvedSettings) {
         self.init(
             addresses: values[.sentinelAddresses].endpoints,
-            masterNames: values[.sentinelMasterNames].names,
+            masterNames: values[.sentinelMasterNames].texts,
             credentials: values.credentials(.sentinelUser, .sentinelPassword),
             redisCredentials: values.credentials(.sentinelRedisUser, .sentinelRedisPassword),
             tls: Settings.UpstreamTLS.sentinel(values),

@@ -38,24 +38,16 @@ extension SettingType {
             let meant = InputText.boolean(text).map { String($0) } ?? (text.lowercased() == "warn" ? "warning" : text)
             guard let word = InputText.word(meant, among: words) else { throw expected(text) }
             return .text(word)
-        case .masterNames:
-            guard MasterName.isValid(text) else { throw expected(text) }
-            return .names([text])
         case .servers where text.hasPrefix(Endpoint.unixPrefix): return .endpoints([try unixSocket(text, in: text)])
         case .servers(let port), .endpoints(let port):
             guard let endpoint = Endpoint(text, defaultPort: port), !endpoint.host.isEmpty else { throw expected(text) }
             return .endpoints([endpoint])
         case .listeners, .listener: return try listener(text)
-        case .texts: return .texts([text])
-        case .hostNames:
-            guard WebName.isHost(text) else { throw expected(text) }
-            return .texts([text])
-        case .addressMap:
-            guard AddressMap.entry(text) != nil else { throw expected(text) }
-            return .texts([text])
-        case .origins:
-            guard WebName.isOrigin(text) else { throw expected(text) }
-            return .texts([text])
+        case .masterNames where !MasterName.isValid(text): throw expected(text)
+        case .hostNames where !WebName.isHost(text): throw expected(text)
+        case .addressMap where AddressMap.entry(text) == nil: throw expected(text)
+        case .origins where !WebName.isOrigin(text): throw expected(text)
+        case .texts, .masterNames, .hostNames, .addressMap, .origins: return .texts([text])
         case .rules:
             let rule: CommandRule
             do { rule = try CommandRule(parsing: text) } catch { throw SettingFault("a rule \(error.message)") }
@@ -80,11 +72,10 @@ extension SettingType {
     /// Combines the values of the items, as returned by ``parse(_:)``, into one list. Duplicates stay.
     func merge(_ items: [SettingValue]) -> SettingValue {
         switch self {
-        case .masterNames: return .names(items.flatMap(\.names))
         case .servers, .endpoints: return .endpoints(items.flatMap(\.endpoints))
         case .ranges: return .ranges(items.flatMap(\.ranges))
         case .listeners: return .listeners(items.flatMap(\.listeners))
-        case .texts, .hostNames, .addressMap, .origins: return .texts(items.flatMap(\.texts))
+        case .texts, .masterNames, .hostNames, .addressMap, .origins: return .texts(items.flatMap(\.texts))
         case .rules: return .rules(items.flatMap(\.rules))
         case .secrets: return .secrets(items.flatMap(\.secrets))
         default: preconditionFailure("Cannot merge values of \(self), which is no list")

@@ -8,7 +8,6 @@ package enum SettingValue: Equatable, Sendable {
     case boolean(Bool)
     /// A count, milliseconds or bytes, depending on the setting's type.
     case number(Int)
-    case names([String])
     case endpoints([Endpoint])
     case listeners([ListenAddress])
     case ranges([CIDRRange])
@@ -38,7 +37,6 @@ package enum SettingValue: Equatable, Sendable {
                 return String(repeating: "0", count: max(0, 4 - digits.utf8.count)) + digits
             default: return String(value)
             }
-        case .names(let names): return list(names)
         case .endpoints(let endpoints):
             if case .servers = type, endpoints.count < 2 { return QuotedText.yaml(endpoints.first?.description ?? "") }
             return list(endpoints.map(\.description))
@@ -65,7 +63,6 @@ extension SettingValue {
     var text: String { if case .text(let value) = self { value } else { "" } }
     var boolean: Bool { if case .boolean(let value) = self { value } else { false } }
     var number: Int { if case .number(let value) = self { value } else { 0 } }
-    var names: [String] { if case .names(let value) = self { value } else { [] } }
     var endpoints: [Endpoint] { if case .endpoints(let value) = self { value } else { [] } }
     var listeners: [ListenAddress] { if case .listeners(let value) = self { value } else { [] } }
     var ranges: [CIDRRange] { if case .ranges(let value) = self { value } else { [] } }
