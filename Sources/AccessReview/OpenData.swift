@@ -79,10 +79,10 @@ struct OpenData {
         }
         let gatewayLogin: String? = gatewayLogin
         for entrance in table.httpEntrances {
-            note(entrance.needsCertificate ? SettingKey.httpTLSClientCA.path : gatewayLogin, for: entrance.service)
+            note(entrance.needsCertificate ? SettingKey.httpTLS.clientAuthority.path : gatewayLogin, for: entrance.service)
         }
         for entrance in table.respEntrances where entrance.needsCertificate {
-            note(SettingKey.listenTLSClientCA.path, for: entrance.service)
+            note(SettingKey.listenTLS.clientAuthority.path, for: entrance.service)
         }
         return logins
     }

@@ -20,8 +20,8 @@ package struct SettingsChange: Sendable {
         }
         // Adding or removing a password or an allowlist can change where we listen, which requires a restart.
         let doors: [(SettingKey, (Settings) -> [ListenAddress])] = [
-            (.listenAddress, { $0.listen.effectiveAddresses }), (.listenTLSAddress, { $0.listen.effectiveTLSAddresses }),
-            (.httpAddress, { $0.http.effectiveAddresses }), (.httpTLSAddress, { $0.http.effectiveTLSAddresses }),
+            (.listenAddress, { $0.listen.effectiveAddresses }), (.listenTLS.address, { $0.listen.effectiveTLSAddresses }),
+            (.httpAddress, { $0.http.effectiveAddresses }), (.httpTLS.address, { $0.http.effectiveTLSAddresses }),
             (.adminAddress, { $0.admin.effectiveAddresses }),
         ]
         for (key, addresses) in doors where errors.isEmpty && addresses(old.settings) != addresses(new.settings) {

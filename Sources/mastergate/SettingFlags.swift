@@ -39,17 +39,13 @@ private struct FlagName: CodingKey {
 struct UpstreamOptions: SettingFlags {
     static let title = "Where Redis is"
     static let keys: [SettingKey] = [
-        SettingKey.upstreamKeys, SettingKey.sharedTLSKeys, SettingKey.kubernetesKeys,
+        SettingKey.upstreamKeys, SettingKey.sharedTLS.shareable, SettingKey.kubernetesKeys,
         [
             .sentinelAddresses, .sentinelMasterNames, .sentinelUser, .sentinelPassword, .sentinelRedisUser, .sentinelRedisPassword,
             .sentinelResolveTimeout, .sentinelOnQuorumLoss, .sentinelLease, .sentinelPollInterval, .sentinelConnectTimeout, .sentinelSilenceTimeout,
-            .sentinelStartWait, .sentinelReconnectMin, .sentinelReconnectMax, .sentinelTLS, .sentinelTLSCA, .sentinelTLSCert, .sentinelTLSKey,
-            .sentinelTLSServerName, .sentinelTLSVerify, .sentinelTLSMinVersion, .sentinelTLSCiphers, .sentinelTLSCiphersuites, .redisUser,
-            .redisPassword, .redisWatchUser, .redisWatchPassword, .redisAddressMap, .redisConnectTimeout, .redisProbeInterval, .redisProbeTimeout,
-            .redisSharedLinks, .redisWarmLinks, .redisNamedLinks, .redisIdleLinkTimeout, .redisLinkBuffer, .scriptsSharedBelow, .redisCrossSlotMemory,
-            .redisCrossSlotTransactions, .redisCommandTimeout, .redisTCPUserTimeout, .redisTCPKeepAlive, .redisDedicatedLinksMax, .redisClientName,
-            .redisInfo, .redisCheckLinks,
-        ], SettingKey.redisReadKeys, SettingKey.redisTLSKeys,
+            .sentinelStartWait, .sentinelReconnectMin, .sentinelReconnectMax,
+        ], SettingKey.sentinelTLS.all, SettingKey.redisLinkKeys, [.scriptsSharedBelow], SettingKey.redisCommandKeys, SettingKey.redisReadKeys,
+        SettingKey.redisTLS.all,
     ].flatMap { (part: [SettingKey]) in part }
 
     var given: [GivenFlag] = []
@@ -59,11 +55,7 @@ struct UpstreamOptions: SettingFlags {
 struct FrontOptions: SettingFlags {
     static let title = "Who connects"
     static let keys: [SettingKey] = [
-        SettingKey.listenKeys,
-        [
-            .httpAddress, .httpUnixMode, .httpAllow, .httpUser, .httpPassword, .httpPasswords, .httpMaxClients, .httpMaxHead, .httpMaxRequestLine,
-            .httpMaxHeaders, .httpMaxBody, .httpMaxReply, .httpHeaderTimeout, .httpIdleTimeout, .httpMaxPipeline, .httpHTTP2, .httpHTTP2Streams,
-        ], SettingKey.httpTLSKeys,
+        SettingKey.listenKeys, SettingKey.httpConnectionKeys, SettingKey.httpTLS.all,
         [
             .adminAddress, .adminAllow, .adminCommandsAllow, .adminHosts, .adminHideKeys, .adminToken, .clientUser, .clientPassword, .clientPasswords,
             .clientAllow, .clientAcceptedGaps, .clientLargeReply, .clientOutputLimit, .clientOutputGrace, .clientHandshakeTimeout,

@@ -3,8 +3,9 @@ import Access
 extension SettingKey {
     /// The settings that limit who may connect, or what a client may do.
     static let guards: [SettingKey] = [
-        clientPassword, clientPasswords, clientAllow, listenAllow, listenSentinelPassword, listenTLSClientCA, httpPassword, httpPasswords, httpAllow,
-        httpForwardedAllow, httpToken, httpReadOnlyToken, httpTokens, httpACL, httpACLDefault, httpTLSClientCA, adminAllow, adminToken,
+        clientPassword, clientPasswords, clientAllow, listenAllow, listenSentinelPassword, listenTLS.clientAuthority, httpPassword, httpPasswords,
+        httpAllow, httpForwardedAllow, httpToken, httpReadOnlyToken, httpTokens, httpACL, httpACLDefault, httpTLS.clientAuthority, adminAllow,
+        adminToken,
     ]
 
     /// The guards that `client.accepted_gaps` can do without.

@@ -65,8 +65,8 @@ struct SettingsValidation {
         let hasScopes = !resolved.scopedKeys.isEmpty
         let names = settings.sentinel.masterNames
         let listeners: [(key: SettingKey, addresses: [ListenAddress])] = [
-            (.listenAddress, settings.listen.addresses), (.listenTLSAddress, settings.listen.tlsAddresses),
-            (.httpAddress, settings.http.addresses), (.httpTLSAddress, settings.http.tlsAddresses),
+            (.listenAddress, settings.listen.addresses), (.listenTLS.address, settings.listen.tlsAddresses),
+            (.httpAddress, settings.http.addresses), (.httpTLS.address, settings.http.tlsAddresses),
         ]
         for (key, addresses) in listeners {
             for address in addresses {
@@ -170,8 +170,8 @@ struct SettingsValidation {
 
     private mutating func checkCertificates(_ resolved: ResolvedSettings) {
         let pairs: [(certificate: SettingKey, key: SettingKey)] = [
-            (.sentinelTLSCert, .sentinelTLSKey), (.redisTLSCert, .redisTLSKey), (.listenTLSCert, .listenTLSKey),
-            (.httpTLSCert, .httpTLSKey), (.tlsCert, .tlsKey),
+            (.sentinelTLS.certificate, .sentinelTLS.key), (.redisTLS.certificate, .redisTLS.key), (.listenTLS.certificate, .listenTLS.key),
+            (.httpTLS.certificate, .httpTLS.key), (.sharedTLS.certificate, .sharedTLS.key),
         ]
         for pair in pairs {
             switch (resolved.text(pair.certificate), resolved.text(pair.key)) {
@@ -185,7 +185,7 @@ struct SettingsValidation {
     /// Anybody can get a certificate from the authorities that the system trusts, so only its name proves anything.
     private mutating func checkAuthorities(of pool: Settings.Pool) {
         let legs: [(tls: Settings.UpstreamTLS?, verify: SettingKey)] = [
-            (pool.redis.tls, .redisTLSVerify), (pool.source == .sentinels ? pool.sentinel.tls : nil, .sentinelTLSVerify),
+            (pool.redis.tls, .redisTLS.verify), (pool.source == .sentinels ? pool.sentinel.tls : nil, .sentinelTLS.verify),
         ]
         for leg in legs where leg.tls?.verifiesName == false && leg.tls?.authorityPath == nil {
             let values: ResolvedSettings = pool.isDescribed ? resolved.ofPool(pool.name) : resolved
@@ -197,7 +197,7 @@ struct SettingsValidation {
     private mutating func checkTLS() {
         for pool in settings.pools { checkAuthorities(of: pool) }
         let fronts: [(address: SettingKey, certificate: SettingKey)] = [
-            (.listenTLSAddress, .listenTLSCert), (.httpTLSAddress, .httpTLSCert),
+            (.listenTLS.address, .listenTLS.certificate), (.httpTLS.address, .httpTLS.certificate),
         ]
         for front in fronts where !resolved[front.address].listeners.isEmpty && resolved.text(front.certificate) == nil {
             add(front.address, "TLS needs a certificate; set \(front.certificate.path) too")
@@ -266,9 +266,9 @@ struct SettingsValidation {
         }
         let bound: [(key: SettingKey, address: ListenAddress)] =
             settings.listen.effectiveAddresses.map { (.listenAddress, $0) }
-            + settings.listen.effectiveTLSAddresses.map { (.listenTLSAddress, $0) }
+            + settings.listen.effectiveTLSAddresses.map { (.listenTLS.address, $0) }
             + settings.http.effectiveAddresses.map { (.httpAddress, $0) }
-            + settings.http.effectiveTLSAddresses.map { (.httpTLSAddress, $0) }
+            + settings.http.effectiveTLSAddresses.map { (.httpTLS.address, $0) }
             + settings.admin.effectiveAddresses.map { (.adminAddress, $0) }
             + settings.listen.effectiveSentinelAddresses.map { (.listenSentinel, $0) }
         var reported: Set<String> = []

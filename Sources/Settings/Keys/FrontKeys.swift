@@ -50,7 +50,7 @@ extension SettingKey {
             listenAddress, listenUnixMode, listenAllow, listenMaxClients, listenIdleTimeout, listenMaxBulk, listenMaxArguments, listenMaxInline,
             listenMaxRequestBeforeAuth, listenMaxNesting, listenMaxPipeline, listenProxyProtocol, listenProxyProtocolFrom, listenPresents,
             listenAnnounce, listenSentinel, listenSentinelPassword, listenSentinelMaxClients,
-        ] + listenTLSKeys
+        ] + listenTLS.all
 
     package static let adminAddress = SettingKey(
         "admin.address", flag: "admin", .listener, default: "127.0.0.1:9379", isReloadable: false,

@@ -49,10 +49,9 @@ extension SettingKey {
         "http.http2_streams", .integer(1...SettingBounds.countMax), default: "100", isReloadable: true,
         "Maximum number of unanswered requests of one HTTP/2 connection, including event streams")
 
-    static let httpKeys: [SettingKey] =
-        [
-            httpAddress, httpUnixMode, httpAllow, httpUser, httpPassword, httpPasswords, httpMaxClients, httpMaxHead, httpMaxRequestLine,
-            httpMaxHeaders,
-            httpMaxBody, httpMaxReply, httpHeaderTimeout, httpIdleTimeout, httpMaxPipeline, httpHTTP2, httpHTTP2Streams,
-        ] + gatewayKeys + httpTLSKeys
+    package static let httpConnectionKeys: [SettingKey] = [
+        httpAddress, httpUnixMode, httpAllow, httpUser, httpPassword, httpPasswords, httpMaxClients, httpMaxHead, httpMaxRequestLine, httpMaxHeaders,
+        httpMaxBody, httpMaxReply, httpHeaderTimeout, httpIdleTimeout, httpMaxPipeline, httpHTTP2, httpHTTP2Streams,
+    ]
+    static let httpKeys: [SettingKey] = httpConnectionKeys + gatewayKeys + httpTLS.all
 }

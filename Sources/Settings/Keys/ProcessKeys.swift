@@ -56,10 +56,6 @@ extension SettingKey {
     static let processKeys: [SettingKey] =
         failoverKeys + writeKeys + [scanRestart] + memoryKeys + [
             logLevel, logFormat, logFile, logFsync, logQueue, logAccess, threads, threadFill, batchPause, spliceMin, drainTimeout, upgradeTimeout,
-            readiness,
-            reloadOnChange,
-            daemonize,
-            pidFile,
-            user, group,
+            readiness, reloadOnChange, daemonize, pidFile, user, group,
         ]
 }

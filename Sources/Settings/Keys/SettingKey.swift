@@ -63,9 +63,8 @@ package struct SettingKey: Sendable {
 
     /// All settings, in the order in which they are printed.
     package static let all: [SettingKey] =
-        upstreamKeys + sharedTLSKeys + kubernetesKeys + sentinelKeys + redisKeys + [scriptsSharedBelow] + cacheKeyList + listenKeys + httpKeys
-        + adminKeys
-        + clientKeys + processKeys
+        upstreamKeys + sharedTLS.shareable + kubernetesKeys + sentinelKeys + redisKeys + [scriptsSharedBelow] + cacheKeyList + listenKeys + httpKeys
+        + adminKeys + clientKeys + processKeys
 
     static func named(_ path: String) -> SettingKey? { byPath[path] }
 

@@ -63,10 +63,9 @@ extension SettingKey {
     package static let sentinelKeys: [SettingKey] =
         [
             sentinelAddresses, sentinelMasterNames, sentinelUser, sentinelPassword, sentinelRedisUser, sentinelRedisPassword, sentinelOnQuorumLoss,
-            sentinelLease,
-            sentinelPollInterval, sentinelConnectTimeout, sentinelSilenceTimeout, sentinelStartWait, sentinelReconnectMin, sentinelReconnectMax,
-            sentinelResolveTimeout,
-        ] + sentinelTLSKeys
+            sentinelLease, sentinelPollInterval, sentinelConnectTimeout, sentinelSilenceTimeout, sentinelStartWait, sentinelReconnectMin,
+            sentinelReconnectMax, sentinelResolveTimeout,
+        ] + sentinelTLS.all
 
     package static let redisUser = SettingKey("redis.user", .text(.name), default: "", isReloadable: true, "The user name for logging in to Redis")
     package static let redisPassword = SettingKey("redis.password", .secret, default: "", isReloadable: true, "The password for logging in to Redis")
@@ -138,13 +137,13 @@ extension SettingKey {
         "scripts.shared_below", .shortDuration(0...1_000_000), default: "1ms", isReloadable: true,
         "Scripts and functions whose calls take less than this use the shared connections; 0 gives each call a connection of its own")
 
-    static let redisKeys: [SettingKey] =
-        [
-            redisUser, redisPassword, redisWatchUser, redisWatchPassword, redisAddressMap, redisConnectTimeout, redisProbeInterval, redisProbeTimeout,
-            redisSharedLinks, redisWarmLinks, redisNamedLinks,
-            redisIdleLinkTimeout, redisLinkBuffer, redisCrossSlotMemory, redisCrossSlotTransactions, redisCommandTimeout, redisTCPUserTimeout,
-            redisTCPKeepAlive,
-            redisDedicatedLinksMax,
-            redisClientName, redisInfo, redisCheckLinks,
-        ] + redisReadKeys + redisTLSKeys
+    package static let redisLinkKeys: [SettingKey] = [
+        redisUser, redisPassword, redisWatchUser, redisWatchPassword, redisAddressMap, redisConnectTimeout, redisProbeInterval, redisProbeTimeout,
+        redisSharedLinks, redisWarmLinks, redisNamedLinks, redisIdleLinkTimeout, redisLinkBuffer,
+    ]
+    package static let redisCommandKeys: [SettingKey] = [
+        redisCrossSlotMemory, redisCrossSlotTransactions, redisCommandTimeout, redisTCPUserTimeout, redisTCPKeepAlive, redisDedicatedLinksMax,
+        redisClientName, redisInfo, redisCheckLinks,
+    ]
+    static let redisKeys: [SettingKey] = redisLinkKeys + redisCommandKeys + redisReadKeys + redisTLS.all
 }

@@ -75,7 +75,9 @@ package struct ResolvedSettings: Sendable {
     /// Gives the TLS settings of Redis and of the sentinels the shared values, where they have none of their own.
     private mutating func inheritSharedTLS() {
         for group in SettingKey.sharedTLSGroups {
-            let hasOwnValue: Bool = group.contains { isSet($0.own) && (self[$0.own].text != "auto" || $0.shared.path != SettingKey.tls.path) }
+            let hasOwnValue: Bool = group.contains {
+                isSet($0.own) && (self[$0.own].text != "auto" || $0.shared.path != SettingKey.sharedTLS.isOn.path)
+            }
             guard !hasOwnValue, group.contains(where: { isSet($0.shared) }) else { continue }
             for (own, shared) in group {
                 common[own.path] = Entry(value: self[shared], source: source(of: shared), path: shared.path)

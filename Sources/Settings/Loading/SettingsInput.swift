@@ -91,7 +91,7 @@ package struct SettingsInput {
             guard let scope = entry.key.scope, scope.kind == .pools, scope.base == SettingKey.hosts.path else { continue }
             for item in entry.items { pools[HostName.full(item.text, namespace: "default")] = scope.name }
         }
-        let listeners = [SettingKey.listenAddress, .listenTLSAddress, .httpAddress, .httpTLSAddress].flatMap(last)
+        let listeners = [SettingKey.listenAddress, .listenTLS.address, .httpAddress, .httpTLS.address].flatMap(last)
         let names = listeners.compactMap { ListenAddress.parts($0).masterName }
         let sources = [SettingKey.sentinelAddresses.path, SettingKey.upstream.path, SettingKey.cluster.path]
         let hasOwnService = entries.contains { $0.key.scope?.kind == .services || sources.contains($0.key.path) && !$0.isEmpty }

@@ -233,7 +233,7 @@ extension Settings.Sentinel {
             masterNames: values[.sentinelMasterNames].texts,
             credentials: values.credentials(.sentinelUser, .sentinelPassword),
             redisCredentials: values.credentials(.sentinelRedisUser, .sentinelRedisPassword),
-            tls: Settings.UpstreamTLS.sentinel(values),
+            tls: Settings.UpstreamTLS(values, SettingKey.sentinelTLS),
             onQuorumLoss: Settings.QuorumLoss(rawValue: values[.sentinelOnQuorumLoss].text) ?? .protect,
             leaseMilliseconds: values[.sentinelLease].number,
             pollIntervalMilliseconds: values[.sentinelPollInterval].number,
@@ -251,7 +251,7 @@ extension Settings.Redis {
         self.init(
             credentials: values.credentials(.redisUser, .redisPassword),
             watchCredentials: values.credentials(.redisWatchUser, .redisWatchPassword),
-            tls: Settings.UpstreamTLS.redis(values), addressMap: AddressMap(values[.redisAddressMap].texts),
+            tls: Settings.UpstreamTLS(values, SettingKey.redisTLS), addressMap: AddressMap(values[.redisAddressMap].texts),
             connectTimeoutMilliseconds: values[.redisConnectTimeout].number,
             probeIntervalMilliseconds: values[.redisProbeInterval].number,
             probeTimeoutMilliseconds: values[.redisProbeTimeout].number,
@@ -284,8 +284,8 @@ extension Settings.Listen {
         self.init(
             addresses: values[.listenAddress].listeners,
             unixMode: values[.listenUnixMode].number,
-            tlsAddresses: values[.listenTLSAddress].listeners,
-            tls: Settings.FrontTLS.listen(values),
+            tlsAddresses: values[.listenTLS.address].listeners,
+            tls: Settings.FrontTLS(values, SettingKey.listenTLS),
             allowlist: values.allowlist(.listenAllow),
             credentials: values.credentials(.clientUser, .clientPassword, more: .clientPasswords),
             maxClients: values[.listenMaxClients].number,
@@ -310,8 +310,8 @@ extension Settings.HTTP {
         self.init(
             addresses: values[.httpAddress].listeners,
             unixMode: values[.httpUnixMode].number,
-            tlsAddresses: values[.httpTLSAddress].listeners,
-            tls: Settings.FrontTLS.http(values),
+            tlsAddresses: values[.httpTLS.address].listeners,
+            tls: Settings.FrontTLS(values, SettingKey.httpTLS),
             allowlist: values.allowlist(.httpAllow),
             credentials: values.credentials(.httpUser, .httpPassword, more: .httpPasswords)
                 ?? values.credentials(.clientUser, .clientPassword, more: .clientPasswords),

@@ -244,16 +244,16 @@ package struct WebdisFile {
             case "enabled":
                 if let value = boolean(inner, path) {
                     isEnabled = value.value == "true"
-                    entries.append(SettingEntry(.redisTLS, text: value.value, value.source))
+                    entries.append(SettingEntry(.redisTLS.isOn, text: value.value, value.source))
                 }
             // Webdis does not look at these without TLS.
             case _ where Self.tlsKeys.contains(inner.key) && !isEnabled: continue
-            case "ca_cert_bundle": if let text = text(inner, path), !text.value.isEmpty { found.insert((.redisTLSCA, text), at: 0) }
+            case "ca_cert_bundle": if let text = text(inner, path), !text.value.isEmpty { found.insert((.redisTLS.authority, text), at: 0) }
             case "path_to_certs":
-                if let text = text(inner, path), !text.value.isEmpty { found.append((.redisTLSCA, text)) }
-            case "client_cert": if let text = text(inner, path), !text.value.isEmpty { found.append((.redisTLSCert, text)) }
-            case "client_key": if let text = text(inner, path), !text.value.isEmpty { found.append((.redisTLSKey, text)) }
-            case "redis_sni": if let text = text(inner, path), !text.value.isEmpty { found.append((.redisTLSServerName, text)) }
+                if let text = text(inner, path), !text.value.isEmpty { found.append((.redisTLS.authority, text)) }
+            case "client_cert": if let text = text(inner, path), !text.value.isEmpty { found.append((.redisTLS.certificate, text)) }
+            case "client_key": if let text = text(inner, path), !text.value.isEmpty { found.append((.redisTLS.key, text)) }
+            case "redis_sni": if let text = text(inner, path), !text.value.isEmpty { found.append((.redisTLS.serverName, text)) }
             default: unknown(inner, in: "ssl", among: Self.tlsKeys)
             }
         }

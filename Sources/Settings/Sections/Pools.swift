@@ -111,7 +111,7 @@ extension ResolvedSettings {
     private static let credentialGroups: [[SettingKey]] = [
         [.redisUser, .redisPassword], [.redisWatchUser, .redisWatchPassword], [.sentinelUser, .sentinelPassword],
         [.sentinelRedisUser, .sentinelRedisPassword],
-        [.redisTLSCert, .redisTLSKey], [.sentinelTLSCert, .sentinelTLSKey],
+        [.redisTLS.certificate, .redisTLS.key], [.sentinelTLS.certificate, .sentinelTLS.key],
     ]
 
     /// Returns the settings as they apply to one of `pools`.

@@ -11,7 +11,7 @@ extension Settings {
         /// Whether TLS 1.2 is refused.
         package var isModernOnly = false
         /// OpenSSL's cipher lists for TLS 1.2 and TLS 1.3; empty for OpenSSL's default.
-        package var ciphers = SettingKey.listenTLSCiphers.defaultText
+        package var ciphers = SettingKey.listenTLS.strength.ciphers.defaultText
         package var ciphersuites = ""
     }
 
@@ -46,36 +46,19 @@ extension Settings {
 }
 
 extension Settings.FrontTLS {
-    static func listen(_ values: ResolvedSettings) -> Self? {
-        Self(
-            values, certificate: .listenTLSCert, key: .listenTLSKey, authority: .listenTLSClientCA,
-            authentication: .listenTLSClientAuth,
-            strength: Settings.TLSStrength(values, minVersion: .listenTLSMinVersion, ciphers: .listenTLSCiphers, ciphersuites: .listenTLSCiphersuites)
-        )
-    }
-
-    static func http(_ values: ResolvedSettings) -> Self? {
-        Self(
-            values, certificate: .httpTLSCert, key: .httpTLSKey, authority: .httpTLSClientCA, authentication: .httpTLSClientAuth,
-            strength: Settings.TLSStrength(values, minVersion: .httpTLSMinVersion, ciphers: .httpTLSCiphers, ciphersuites: .httpTLSCiphersuites))
-    }
-
     /// Nil without a certificate.
-    private init?(
-        _ values: ResolvedSettings, certificate: SettingKey, key: SettingKey, authority: SettingKey, authentication: SettingKey,
-        strength: Settings.TLSStrength
-    ) {
-        guard let identity = Settings.TLSIdentity(values, certificate: certificate, key: key) else { return nil }
-        self.init(
-            identity: identity, clientAuthorityPath: values.text(authority),
-            clientAuthentication: ClientAuthentication(rawValue: values[authentication].text) ?? .required, strength: strength)
+    init?(_ values: ResolvedSettings, _ keys: FrontTLSKeys) {
+        guard let identity = Settings.TLSIdentity(values, certificate: keys.certificate, key: keys.key) else { return nil }
+        self.identity = identity
+        clientAuthorityPath = values.text(keys.clientAuthority)
+        clientAuthentication = ClientAuthentication(rawValue: values[keys.clientAuthentication].text) ?? .required
+        strength = Settings.TLSStrength(values, keys.strength)
     }
 }
 
 extension Settings.TLSStrength {
-    fileprivate init(_ values: ResolvedSettings, minVersion: SettingKey, ciphers: SettingKey, ciphersuites: SettingKey) {
-        self.init(
-            isModernOnly: values[minVersion].text == "1.3", ciphers: values.text(ciphers) ?? "", ciphersuites: values.text(ciphersuites) ?? "")
+    fileprivate init(_ values: ResolvedSettings, _ keys: TLSStrengthKeys) {
+        self.init(isModernOnly: values[keys.minVersion].text == "1.3", ciphers: values[keys.ciphers].text, ciphersuites: values[keys.suites].text)
     }
 }
 
@@ -88,35 +71,15 @@ extension Settings.TLSIdentity {
 }
 
 extension Settings.UpstreamTLS {
-    static func redis(_ values: ResolvedSettings) -> Self? {
-        Self(
-            values, isOn: .redisTLS, authority: .redisTLSCA, certificate: .redisTLSCert, key: .redisTLSKey,
-            serverName: .redisTLSServerName, verify: .redisTLSVerify,
-            strength: Settings.TLSStrength(values, minVersion: .redisTLSMinVersion, ciphers: .redisTLSCiphers, ciphersuites: .redisTLSCiphersuites))
-    }
-
-    static func sentinel(_ values: ResolvedSettings) -> Self? {
-        Self(
-            values, isOn: .sentinelTLS, authority: .sentinelTLSCA, certificate: .sentinelTLSCert, key: .sentinelTLSKey,
-            serverName: .sentinelTLSServerName, verify: .sentinelTLSVerify,
-            strength: Settings.TLSStrength(
-                values, minVersion: .sentinelTLSMinVersion, ciphers: .sentinelTLSCiphers, ciphersuites: .sentinelTLSCiphersuites))
-    }
-
     /// Nil for plain connections.
-    private init?(
-        _ values: ResolvedSettings, isOn: SettingKey, authority: SettingKey, certificate: SettingKey, key: SettingKey,
-        serverName: SettingKey, verify: SettingKey, strength: Settings.TLSStrength
-    ) {
-        switch values[isOn].text {
-        case "true": break
-        case "false": return nil
-        default: guard values.text(authority) != nil || values.text(certificate) != nil else { return nil }
-        }
-        self.init(
-            authorityPath: values.text(authority),
-            identity: Settings.TLSIdentity(values, certificate: certificate, key: key),
-            serverName: values.text(serverName), verifiesPeer: values[verify].text != "false", verifiesName: values[verify].text != "ca",
-            strength: strength)
+    init?(_ values: ResolvedSettings, _ keys: UpstreamTLSKeys) {
+        let isImplied: Bool = values.text(keys.authority) != nil || values.text(keys.certificate) != nil
+        guard Bool(values[keys.isOn].text) ?? isImplied else { return nil }
+        authorityPath = values.text(keys.authority)
+        identity = Settings.TLSIdentity(values, certificate: keys.certificate, key: keys.key)
+        serverName = values.text(keys.serverName)
+        verifiesPeer = values[keys.verify].text != "false"
+        verifiesName = values[keys.verify].text != "ca"
+        strength = Settings.TLSStrength(values, keys.strength)
     }
 }

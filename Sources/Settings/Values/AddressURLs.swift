@@ -53,7 +53,7 @@ struct AddressURLs {
             let cure: String = "Name the master by `\(masterKey.path): NAME`, and remove the option"
             return .refusal(entry.source, key: entry.key.path, "\(problem), so another master may get the writes. \(cure)")
         }
-        let switches: [SettingKey] = [own(isOfSentinels ? .sentinelTLS : .redisTLS), .tls]
+        let switches: [SettingKey] = [own(isOfSentinels ? .sentinelTLS.isOn : .redisTLS.isOn), .sharedTLS.isOn]
         if isOfTLS, !switches.contains(where: { given[$0.path]?.items.first.flatMap { InputText.boolean($0.text) } != nil }) {
             return .refusal(
                 entry.source, key: entry.key.path, "\(problem), so the password travels in the clear. Write rediss://, or remove the option")
@@ -88,7 +88,7 @@ struct AddressURLs {
         // The login of redis+sentinel:// is that of the master; that of redis:// is always that of its host.
         let isForSentinels = !url.isOfSentinels && target.path == SettingKey.sentinelAddresses.path
         let (user, password): (SettingKey, SettingKey) = isForSentinels ? (.sentinelUser, .sentinelPassword) : (.redisUser, .redisPassword)
-        let tls: [SettingKey] = url.isOfSentinels ? [.redisTLS, .sentinelTLS] : isForSentinels ? [.sentinelTLS] : [.redisTLS]
+        let tls: [SettingKey] = url.isOfSentinels ? [.redisTLS.isOn, .sentinelTLS.isOn] : isForSentinels ? [.sentinelTLS.isOn] : [.redisTLS.isOn]
         if url.usesTLS { for key in tls { try imply(key, "true") } }
         if let name = url.user { try imply(user, name) }
         if let bytes = url.password, !bytes.isEmpty {
