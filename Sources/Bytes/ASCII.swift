@@ -31,7 +31,6 @@ public enum ASCII {
         return true
     }
 
-    /// Returns whether `left` and `right` are the same text, ignoring case.
     @inlinable public static func equalsIgnoringCase(_ left: Span<UInt8>, _ right: Span<UInt8>) -> Bool {
         guard left.count == right.count else { return false }
         for index in 0..<left.count where lowercased(left[index]) != lowercased(right[index]) { return false }

@@ -108,7 +108,7 @@ public struct ByteBuffer: ~Copyable {
         guard block.head == block.tail else { return }
         block.head = 0
         block.tail = 0
-        if block.capacity > retainedBytesMax { release() }
+        if block.capacity > retainedBytesMax { removeAll() }
     }
 
     /// Returns the whole content along with its memory, and leaves the buffer empty.
@@ -139,9 +139,7 @@ public struct ByteBuffer: ~Copyable {
     }
 
     /// Drops the content and releases the memory.
-    public mutating func removeAll() { release() }
-
-    private mutating func release() {
+    public mutating func removeAll() {
         block?.deallocate()
         block = nil
     }

@@ -1,5 +1,4 @@
 extension Span<UInt8> {
-    /// Returns whether these bytes begin with those of `prefix`.
     public func begins(with prefix: StaticString) -> Bool {
         count >= prefix.utf8CodeUnitCount && extracting(first: prefix.utf8CodeUnitCount).spells(prefix)
     }
@@ -28,5 +27,15 @@ extension Span<UInt8> {
         let expected = UnsafeBufferPointer(start: word.utf8Start, count: word.utf8CodeUnitCount)
         for index in 0..<count where self[index] != expected[index] { return false }
         return true
+    }
+
+    /// Calls `body` with each part between separators, including the empty ones.
+    @inlinable public func forEachPart(separatedBy separator: UInt8, _ body: (Span<UInt8>) -> Void) {
+        var start: Int = 0
+        while start <= count {
+            let end: Int = ByteSearch.firstIndex(of: separator, in: self, from: start) ?? count
+            body(extracting(start..<end))
+            start = end + 1
+        }
     }
 }

@@ -43,11 +43,7 @@ public struct IPAddress: Hashable, Sendable, CustomStringConvertible {
         var low: UInt64 = 0
         for index in 0..<min(8, bytes.count) { high = high << 8 | UInt64(bytes[index]) }
         for index in min(8, bytes.count)..<bytes.count { low = low << 8 | UInt64(bytes[index]) }
-        if bytes.count == 4 {
-            self.init(family: .v4, high: high << 32, low: 0)
-        } else {
-            self.init(family: .v6, high: high, low: low)
-        }
+        self.init(family: bytes.count == 4 ? .v4 : .v6, high: bytes.count == 4 ? high << 32 : high, low: low)
     }
 
     /// Parses an address as `inet_pton` does (`10.0.0.1`, `::1`); nil for names, brackets and anything else.

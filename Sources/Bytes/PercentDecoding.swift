@@ -1,19 +1,10 @@
 /// Percent-decoding as Webdis does it: `%XX` with hexadecimal digits of either case is one byte; an escape that is cut short or
 /// not hexadecimal is kept as written. Decoding happens once: `%2525` becomes `%25`.
 public enum PercentDecoding {
-    /// Appends the decoded `text`. With `plusIsSpace`, an unescaped `+` is a space.
-    public static func append(_ text: Span<UInt8>, plusIsSpace: Bool, to output: inout [UInt8]) {
-        var index = 0
-        while index < text.count {
-            let (byte, width) = byte(at: index, in: text, plusIsSpace: plusIsSpace)
-            output.append(byte)
-            index &+= width
-        }
-    }
-
+    /// Returns the decoded `text`. With `plusIsSpace`, an unescaped `+` is a space.
     public static func bytes(of text: Span<UInt8>, plusIsSpace: Bool = false) -> [UInt8] {
         var output: [UInt8] = []
-        append(text, plusIsSpace: plusIsSpace, to: &output)
+        output.append(atMost: text.count) { $0.write(percentDecoded: text, plusIsSpace: plusIsSpace) }
         return output
     }
 

@@ -21,11 +21,8 @@ public enum VisibleText {
         let scalars = Array(String(decoding: bytes, as: UTF8.self).unicodeScalars)
         for (index, scalar) in scalars.enumerated() {
             let endsLine = keepingLines && scalar == "\r" && index + 1 < scalars.count && scalars[index + 1] == "\n"
-            if !endsLine, isHidden(scalar.value, keepingLines) {
-                append(scalar.value, to: &output)
-            } else {
-                output.append(contentsOf: String(scalar).utf8)
-            }
+            let isEscaped: Bool = !endsLine && isHidden(scalar.value, keepingLines)
+            output.append(utf8: isEscaped ? "\\u" + String(hexadecimal: scalar.value, digits: 4).uppercased() : String(scalar))
         }
         return output
     }
@@ -43,14 +40,6 @@ public enum VisibleText {
     private static func needsEscape(_ bytes: [UInt8], _ keepingLines: Bool) -> Bool {
         bytes.contains { byte in
             byte < 0x20 && !(keepingLines && (byte == 0x09 || byte == 0x0A)) || byte == 0x7F || byte == 0xC2 || byte == 0xD8 || byte == 0xE2
-        }
-    }
-
-    private static func append(_ scalar: UInt32, to output: inout [UInt8]) {
-        output.append(contentsOf: [UInt8(ascii: "\\"), UInt8(ascii: "u")])
-        for shift in stride(from: 12 as UInt32, through: 0, by: -4) {
-            let digit = UInt8(truncatingIfNeeded: scalar >> shift & 0xF)
-            output.append(digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "A") + digit - 10)
         }
     }
 }

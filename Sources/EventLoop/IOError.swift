@@ -45,7 +45,6 @@ public struct IOError: Error, Sendable, Equatable, CustomStringConvertible {
     /// Whether the peer's machine says that nobody listens there.
     public var isRefusal: Bool { code == ECONNREFUSED }
 
-    /// Whether the peer has reset the connection.
     public var isReset: Bool { code == ECONNRESET || code == EPIPE }
 
     public var description: String { "\(operation): \(detail)" }

@@ -49,7 +49,6 @@ struct SocketEvent: ~Copyable {
         EventMemory.giveBack(storage)
     }
 
-    /// Whether the event is registered.
     var isAdded: Bool { mg_event_is_added(storage) != 0 }
 
     func add() {

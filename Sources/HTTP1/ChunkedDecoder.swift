@@ -53,7 +53,6 @@ struct ChunkedDecoder: Sendable {
         }
     }
 
-    /// Reads one framing byte. Returns the problem with it, or nil.
     private mutating func read(_ byte: UInt8) -> HTTPProblem? {
         switch state {
         case .size(let digits): return readSize(byte, digits: digits)

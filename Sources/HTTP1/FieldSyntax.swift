@@ -1,7 +1,7 @@
 import Bytes
 
 /// Character classes of RFC 9110 (section 5.6) and RFC 3986, as bit sets over ASCII.
-enum FieldSyntax {
+package enum FieldSyntax {
     /// Returns whether `byte` is a `tchar`, as used in methods and field names.
     static func isToken(_ byte: UInt8) -> Bool { isMember(byte, low: 0x03ff_6cfa_0000_0000, high: 0x57ff_ffff_c7ff_fffe) }
 
@@ -30,7 +30,7 @@ enum FieldSyntax {
         }
     }
 
-    static func isBlank(_ byte: UInt8) -> Bool { byte == ASCII.space || byte == 0x09 }
+    package static func isBlank(_ byte: UInt8) -> Bool { byte == ASCII.space || byte == 0x09 }
 
     /// Returns whether `bytes` may be a field value: no control characters except tabs. Bytes above 127 are opaque (`obs-text`).
     static func isValue(_ bytes: Span<UInt8>) -> Bool {
@@ -62,7 +62,7 @@ enum FieldSyntax {
     }
 
     /// Returns `range` without leading and trailing blanks.
-    static func trimmed(_ range: Range<Int>, in bytes: Span<UInt8>) -> Range<Int> {
+    package static func trimmed(_ range: Range<Int>, in bytes: Span<UInt8>) -> Range<Int> {
         var lower = range.lowerBound
         var upper = range.upperBound
         while lower < upper, isBlank(bytes[lower]) { lower &+= 1 }

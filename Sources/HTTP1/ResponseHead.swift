@@ -69,7 +69,7 @@ public struct ContentLengthField: ~Copyable {
         var length = output.count - bodyStart
         if !keepingBody { output.removeSubrange(bodyStart...) }
         let guessed = bodyStart - 4 - digitsStart
-        let digits = Self.digits(of: length)
+        let digits = Decimal.digitCount(length)
         if digits > guessed {
             output.insert(contentsOf: repeatElement(ASCII.zero, count: digits - guessed), at: digitsStart)
         } else {
@@ -82,15 +82,5 @@ public struct ContentLengthField: ~Copyable {
         for line in extra.reversed() {
             output.insert(contentsOf: UnsafeBufferPointer(start: line.utf8Start, count: line.utf8CodeUnitCount), at: fieldStart)
         }
-    }
-
-    private static func digits(of value: Int) -> Int {
-        var rest = value
-        var count = 1
-        while rest >= 10 {
-            rest /= 10
-            count += 1
-        }
-        return count
     }
 }

@@ -49,12 +49,11 @@ public struct ResponseReader: Sendable {
             case .complete(let consumed):
                 state = .length(0)
                 buffer.removeFirst(consumed)
+                if body.isEmpty { return try next() }
             }
-            return body.isEmpty ? (isAtEnd ? try next() : nil) : .body(body)
+            return body.isEmpty ? nil : .body(body)
         }
     }
-
-    private var isAtEnd: Bool { if case .length(0) = state { true } else { false } }
 
     private mutating func readHead() throws(HTTPProblem) -> Event? {
         guard let end = buffer.indices.first(where: { buffer[$0...].starts(with: [13, 10, 13, 10]) }) else {

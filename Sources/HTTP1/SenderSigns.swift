@@ -19,7 +19,6 @@ struct SenderSigns: OptionSet, Sendable {
 }
 
 extension SenderSigns {
-    /// The sign in one field.
     init(_ name: Span<UInt8>, value: Span<UInt8>) {
         switch name.count {
         case 7 where ASCII.equalsIgnoringCase(name, "referer") && !value.isEmpty: self = .referrer

@@ -158,7 +158,7 @@ public final class HTTP2Session {
     }
 
     /// Closes the connection: nothing more is read from the client, and it is told the reason.
-    public func end(isOverload: Bool = false) { condemn(isOverload ? NGHTTP2_ENHANCE_YOUR_CALM : NGHTTP2_NO_ERROR) }
+    public func end() { condemn(NGHTTP2_NO_ERROR) }
 
     private func condemn(_ code: nghttp2_error_code) {
         guard !isOver else { return }

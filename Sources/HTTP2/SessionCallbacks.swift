@@ -125,7 +125,6 @@ enum SessionCallbacks {
         }
     }
 
-    /// Handles the end of a received frame.
     private static func ended(_ frame: UnsafePointer<nghttp2_frame>, _ state: UnsafeMutablePointer<SessionState>, _ session: OpaquePointer?) {
         let stream = frame.pointee.hd.stream_id
         let endsStream = mg_h2_ends_stream(frame) != 0

@@ -12,7 +12,6 @@ struct SessionState {
     var headUnderWay: Int32 = 0
     /// Whether the client has sent its SETTINGS, which must come first.
     var hasClientSettings = false
-    /// Body bytes received in the current frame.
     var frameBodyBytes = 0
     var streams: [Int32: StreamRecord] = [:]
     var events: [HTTP2Event] = []
@@ -30,7 +29,6 @@ struct SessionState {
     /// Whether a request's fields are larger than any honest client would send.
     var isHeadExcessive: Bool { assembling?.head.listBytes ?? 0 > HTTP2Limits.excessiveHeads * limits.head.headBytesMax }
 
-    /// Handles the end of a stream's request.
     mutating func requestEnded(_ stream: Int32) {
         guard let record = streams[stream], !record.hasRequestEnded else { return }
         record.hasRequestEnded = true

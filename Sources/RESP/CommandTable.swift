@@ -71,8 +71,7 @@ public struct CommandTable: Sendable {
         guard fields.count == 8, let arity = Int(fields[1]), let first = Int(fields[3]), let last = Int(fields[4]),
             let step = Int(fields[5])
         else { preconditionFailure("Cannot read the row '\(row)' of the command table") }
-        var flags = CommandFlags()
-        for letter in fields[2].utf8 where letter != UInt8(ascii: "-") { flags.insert(CommandFlags(letter: letter)) }
+        let flags = CommandFlags(fields[2].compactMap { CommandFlags.byLetter[$0] })
         let traits = CommandTraits(
             arity: arity, flags: flags, firstKey: first, lastKey: last, keyStep: step, isKnown: true,
             distribution: CommandDistribution(request: fields[6], response: fields[7]))

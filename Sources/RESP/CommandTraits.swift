@@ -37,24 +37,19 @@ public struct CommandFlags: OptionSet, Sendable, Equatable {
 
     public static let write = CommandFlags(rawValue: 1 << 0)
     public static let readOnly = CommandFlags(rawValue: 1 << 1)
-    public static let denyOOM = CommandFlags(rawValue: 1 << 2)
-    public static let admin = CommandFlags(rawValue: 1 << 3)
-    public static let pubSub = CommandFlags(rawValue: 1 << 4)
-    public static let noScript = CommandFlags(rawValue: 1 << 5)
-    public static let blocking = CommandFlags(rawValue: 1 << 6)
-    public static let loading = CommandFlags(rawValue: 1 << 7)
-    public static let stale = CommandFlags(rawValue: 1 << 8)
-    public static let fast = CommandFlags(rawValue: 1 << 9)
-    public static let noMulti = CommandFlags(rawValue: 1 << 10)
-    public static let movableKeys = CommandFlags(rawValue: 1 << 11)
-    public static let noAuth = CommandFlags(rawValue: 1 << 12)
-    public static let allowBusy = CommandFlags(rawValue: 1 << 13)
-    public static let mayReplicate = CommandFlags(rawValue: 1 << 14)
-    public static let module = CommandFlags(rawValue: 1 << 15)
+    public static let admin = CommandFlags(rawValue: 1 << 2)
+    public static let pubSub = CommandFlags(rawValue: 1 << 3)
+    public static let noScript = CommandFlags(rawValue: 1 << 4)
+    public static let blocking = CommandFlags(rawValue: 1 << 5)
+    public static let fast = CommandFlags(rawValue: 1 << 6)
+    public static let noMulti = CommandFlags(rawValue: 1 << 7)
+    public static let movableKeys = CommandFlags(rawValue: 1 << 8)
+    public static let mayReplicate = CommandFlags(rawValue: 1 << 9)
+    public static let module = CommandFlags(rawValue: 1 << 10)
     /// Two servers with the same data may answer differently.
-    public static let nondeterministic = CommandFlags(rawValue: 1 << 16)
+    public static let nondeterministic = CommandFlags(rawValue: 1 << 11)
     /// A server has described it.
-    public static let learned = CommandFlags(rawValue: 1 << 17)
+    public static let learned = CommandFlags(rawValue: 1 << 12)
 
     /// Creates the flag that `COMMAND` calls so; none for one that the proxy does not use.
     init(name: String) {
@@ -65,28 +60,11 @@ public struct CommandFlags: OptionSet, Sendable, Equatable {
         self = flags[name] ?? []
     }
 
-    init(letter: UInt8) {
-        switch letter {
-        case UInt8(ascii: "w"): self = .write
-        case UInt8(ascii: "r"): self = .readOnly
-        case UInt8(ascii: "d"): self = .denyOOM
-        case UInt8(ascii: "a"): self = .admin
-        case UInt8(ascii: "p"): self = .pubSub
-        case UInt8(ascii: "n"): self = .noScript
-        case UInt8(ascii: "b"): self = .blocking
-        case UInt8(ascii: "l"): self = .loading
-        case UInt8(ascii: "t"): self = .stale
-        case UInt8(ascii: "f"): self = .fast
-        case UInt8(ascii: "m"): self = .noMulti
-        case UInt8(ascii: "k"): self = .movableKeys
-        case UInt8(ascii: "u"): self = .noAuth
-        case UInt8(ascii: "y"): self = .allowBusy
-        case UInt8(ascii: "c"): self = .mayReplicate
-        case UInt8(ascii: "o"): self = .module
-        case UInt8(ascii: "x"): self = .nondeterministic
-        default: self = []
-        }
-    }
+    /// The flags by their letters in the generated table, which also has letters for flags that the proxy does not use.
+    static let byLetter: [Character: CommandFlags] = [
+        "w": .write, "r": .readOnly, "a": .admin, "p": .pubSub, "n": .noScript, "b": .blocking, "f": .fast, "m": .noMulti, "k": .movableKeys,
+        "c": .mayReplicate, "o": .module, "x": .nondeterministic,
+    ]
 }
 
 /// Which nodes of a cluster run a command, and how their replies become one, as the server itself advises clients.
@@ -95,6 +73,11 @@ public struct CommandFlags: OptionSet, Sendable, Equatable {
 public struct CommandDistribution: Sendable, Equatable {
     public enum Request: Sendable { case none, allMasters, allNodes, byKey, special }
     public enum Response: Sendable { case none, sum, least, everywhere, succeeded, oneSucceeded, special }
+
+    private static let requestsByLetter: [Substring: Request] = ["m": .allMasters, "n": .allNodes, "k": .byKey, "x": .special]
+    private static let responsesByLetter: [Substring: Response] = [
+        "s": .sum, "l": .least, "e": .everywhere, "a": .succeeded, "o": .oneSucceeded, "x": .special,
+    ]
 
     public var request = Request.none
     public var response = Response.none
@@ -114,23 +97,7 @@ public struct CommandDistribution: Sendable, Equatable {
 
     /// - Parameters: the letters in the generated table.
     init(request: Substring, response: Substring) {
-        self.request =
-            switch request {
-            case "m": .allMasters
-            case "n": .allNodes
-            case "k": .byKey
-            case "x": .special
-            default: .none
-            }
-        self.response =
-            switch response {
-            case "s": .sum
-            case "l": .least
-            case "e": .everywhere
-            case "a": .succeeded
-            case "o": .oneSucceeded
-            case "x": .special
-            default: .none
-            }
+        self.request = Self.requestsByLetter[request] ?? .none
+        self.response = Self.responsesByLetter[response] ?? .none
     }
 }

@@ -34,7 +34,6 @@ public enum CommandWriter {
         output.append(atMost: RawWriter.lengthLineBytesMax) { $0.writeLengthLine(UInt8(ascii: "*"), argumentCount) }
     }
 
-    /// Appends one bulk string.
     public static func appendBulk(_ bytes: UnsafeBufferPointer<UInt8>, to output: inout [UInt8]) {
         output.append(atMost: RawWriter.lengthLineBytesMax + bytes.count + 2) { writer in
             writer.writeLengthLine(UInt8(ascii: "$"), bytes.count)

@@ -18,15 +18,13 @@ public enum InlineRequest {
     private static func word(in line: Span<UInt8>, at index: inout Int) -> [UInt8]? {
         var word: [UInt8] = []
         while index < line.count, !isSpace(line[index]) {
-            switch line[index] {
-            case UInt8(ascii: "\""), UInt8(ascii: "'"):
-                let quote = line[index]
-                index += 1
-                guard appendQuoted(line, quote, at: &index, to: &word) else { return nil }
+            let byte: UInt8 = line[index]
+            index += 1
+            if byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "'") {
+                guard appendQuoted(line, byte, at: &index, to: &word) else { return nil }
                 guard index == line.count || isSpace(line[index]) else { return nil }
-            case let byte:
+            } else {
                 word.append(byte)
-                index += 1
             }
         }
         return word
@@ -35,36 +33,23 @@ public enum InlineRequest {
     /// Reads up to and including the closing `quote`; returns false if there is none.
     private static func appendQuoted(_ line: Span<UInt8>, _ quote: UInt8, at index: inout Int, to word: inout [UInt8]) -> Bool {
         while index < line.count {
-            let byte = line[index]
-            if byte == quote {
-                index += 1
-                return true
-            }
-            guard byte == UInt8(ascii: "\\"), index + 1 < line.count else {
-                word.append(byte)
-                index += 1
-                continue
-            }
-            let escaped = line[index + 1]
-            if quote == UInt8(ascii: "'") {
-                if escaped == quote {
-                    word.append(quote)
-                    index += 2
-                } else {
-                    word.append(byte)
-                    index += 1
-                }
-            } else if escaped == UInt8(ascii: "x"), index + 3 < line.count,
-                let high = ASCII.hexValue(line[index + 2]), let low = ASCII.hexValue(line[index + 3])
-            {
-                word.append(high << 4 | low)
-                index += 4
-            } else {
-                word.append(unescaped(escaped))
-                index += 2
-            }
+            let byte: UInt8 = line[index]
+            index += 1
+            if byte == quote { return true }
+            let beginsEscape: Bool = byte == UInt8(ascii: "\\") && index < line.count && (quote == UInt8(ascii: "\"") || line[index] == quote)
+            word.append(beginsEscape ? takeEscaped(line, at: &index) : byte)
         }
         return false
+    }
+
+    /// Reads what follows a backslash, and returns the byte that it stands for.
+    private static func takeEscaped(_ line: Span<UInt8>, at index: inout Int) -> UInt8 {
+        let byte: UInt8 = line[index]
+        index += 1
+        guard byte == UInt8(ascii: "x"), index + 1 < line.count, let high = ASCII.hexValue(line[index]), let low = ASCII.hexValue(line[index + 1])
+        else { return unescaped(byte) }
+        index += 2
+        return high << 4 | low
     }
 
     private static func unescaped(_ byte: UInt8) -> UInt8 {

@@ -50,6 +50,17 @@ public struct ReplyReader: Sendable {
         return text
     }
 
+    /// Returns the joined chunks of a streamed string whose beginning has been read.
+    public mutating func streamedString(in bytes: Span<UInt8>) -> [UInt8]? {
+        var joined: [UInt8] = []
+        var token: ReplyToken? = next(in: bytes)
+        while case .streamedChunk(let range)? = token {
+            joined.append(bytes, in: range)
+            token = next(in: bytes)
+        }
+        return token == .streamedStringEnd ? joined : nil
+    }
+
     private mutating func scalar(_ token: ReplyToken, endingAt end: Int) -> ReplyToken {
         offset = end
         return token

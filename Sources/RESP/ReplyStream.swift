@@ -10,7 +10,6 @@ public struct ReplyStream: ~Copyable {
     /// - Parameter bytesMax: largest reply accepted, in bytes.
     public init(bytesMax: Int = 16 << 20) { self.bytesMax = bytesMax }
 
-    /// Appends received bytes.
     public mutating func append(_ bytes: UnsafeRawBufferPointer) { buffer.append(bytes) }
 
     /// Returns the next complete reply; nil until more bytes arrive.

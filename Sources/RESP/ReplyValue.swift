@@ -35,10 +35,10 @@ public indirect enum ReplyValue: Sendable, Equatable {
     /// The fields of a list of alternating names and values, such as the reply to `SENTINEL MASTER`, which is an array in RESP2
     /// and a map in RESP3.
     public var fields: [String: String]? {
-        guard let elements else { return nil }
+        guard elements != nil else { return nil }
         var fields: [String: String] = [:]
-        for index in stride(from: 1, to: elements.count, by: 2) {
-            if let name = elements[index - 1].text { fields[name] = elements[index].text ?? "" }
+        for (name, value) in pairs {
+            if let name = name.text { fields[name] = value.text ?? "" }
         }
         return fields
     }
@@ -86,37 +86,23 @@ public indirect enum ReplyValue: Sendable, Equatable {
             guard list(2 &* count) != nil, let described = reader.next(in: bytes) else { return nil }
             token = described
         }
-        switch token {
-        case .simpleString(let range): self = .simpleString(text(range))
-        case .simpleError(let range), .bulkError(let range): self = .error(text(range))
-        case .integer(let value): self = .integer(value)
-        case .bulkString(let range), .verbatimString(_, let range):
-            self = .bulkString([UInt8](bytes.extracting(range)))
-        case .nullBulkString, .nullArray, .null: self = .null
-        case .boolean(let value): self = .boolean(value)
-        case .double(let range), .bigNumber(let range): self = .number(text(range))
-        case .array(let count), .set(let count), .push(let count):
-            guard let elements = list(count) else { return nil }
-            self = .array(elements)
-        case .map(let count):
-            guard let elements = list(2 &* count) else { return nil }
-            self = .map(elements)
-        case .streamedArray, .streamedSet:
-            guard let elements = untilEnd() else { return nil }
-            self = .array(elements)
-        case .streamedMap:
-            guard let elements = untilEnd() else { return nil }
-            self = .map(elements)
-        case .streamedString:
-            var joined: [UInt8] = []
-            var part = reader.next(in: bytes)
-            while case .streamedChunk(let range)? = part {
-                joined.append(bytes, in: range)
-                part = reader.next(in: bytes)
+        let value: ReplyValue? =
+            switch token {
+            case .simpleString(let range): .simpleString(text(range))
+            case .simpleError(let range), .bulkError(let range): .error(text(range))
+            case .integer(let value): .integer(value)
+            case .bulkString(let range), .verbatimString(_, let range): .bulkString([UInt8](bytes.extracting(range)))
+            case .nullBulkString, .nullArray, .null: .null
+            case .boolean(let value): .boolean(value)
+            case .double(let range), .bigNumber(let range): .number(text(range))
+            case .array(let count), .set(let count), .push(let count): list(count).map(ReplyValue.array)
+            case .map(let count): list(2 &* count).map(ReplyValue.map)
+            case .streamedArray, .streamedSet: untilEnd().map(ReplyValue.array)
+            case .streamedMap: untilEnd().map(ReplyValue.map)
+            case .streamedString: reader.streamedString(in: bytes).map(ReplyValue.bulkString)
+            case .attribute, .aggregateEnd, .streamedChunk, .streamedStringEnd: nil
             }
-            guard part == .streamedStringEnd else { return nil }
-            self = .bulkString(joined)
-        case .attribute, .aggregateEnd, .streamedChunk, .streamedStringEnd: return nil
-        }
+        guard let value else { return nil }
+        self = value
     }
 }

@@ -12,12 +12,8 @@ public enum ReplyWriter {
         case .null: output.append(utf8: protocolVersion == 3 ? "_\r\n" : "$-1\r\n")
         case .boolean(let isTrue):
             if protocolVersion == 3 { appendLine("#", isTrue ? "t" : "f", to: &output) } else { appendLine(":", isTrue ? "1" : "0", to: &output) }
-        case .number(let text):
-            if protocolVersion == 3 {
-                appendLine(",", text, to: &output)
-            } else {
-                append(.bulkString(Array(text.utf8)), protocolVersion: 2, to: &output)
-            }
+        case .number(let text) where protocolVersion == 3: appendLine(",", text, to: &output)
+        case .number(let text): append(.bulkString(Array(text.utf8)), protocolVersion: 2, to: &output)
         case .array(let elements):
             appendLine("*", String(elements.count), to: &output)
             for element in elements { append(element, protocolVersion: protocolVersion, to: &output) }

@@ -33,7 +33,6 @@ public enum WebSocketCloseCode {
 
 /// Writes a server's frames, which are never masked or fragmented (RFC 6455, section 5.1).
 public enum WebSocketFrameWriter {
-    /// Appends a complete frame.
     public static func append(_ opcode: WebSocketOpcode, _ payload: Span<UInt8>, to output: inout [UInt8]) {
         appendHead(opcode, count: payload.count, to: &output)
         output.append(payload)

@@ -3,12 +3,10 @@ import Bytes
 /// The request that turns an HTTP connection into a WebSocket (RFC 6455, section 4.2).
 public enum WebSocketHandshake {
     /// Why a request cannot open a WebSocket.
-    public struct Refusal: Error, Equatable {
+    public struct Refusal {
         /// 400; or 426 if the client uses a version other than 13.
         public let status: Int
         public let message: StaticString
-
-        public static func == (left: Refusal, right: Refusal) -> Bool { left.status == right.status }
     }
 
     /// Returns the problem with the request; nil if it opens a WebSocket.

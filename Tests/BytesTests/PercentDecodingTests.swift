@@ -4,9 +4,8 @@ import Testing
 
 @Suite("Percent-decoding") struct PercentDecodingTests {
     func decode(_ text: String, plusIsSpace: Bool = true) -> [UInt8] {
-        var output: [UInt8] = []
         let bytes = Array(text.utf8)
-        PercentDecoding.append(bytes.span, plusIsSpace: plusIsSpace, to: &output)
+        let output: [UInt8] = PercentDecoding.bytes(of: bytes.span, plusIsSpace: plusIsSpace)
         #expect(PercentDecoding.decodedCount(bytes.span) == output.count)
         return output
     }

@@ -23,7 +23,7 @@ import Testing
             #expect(found.isKnown, "\(row)")
             #expect(found.arity == Int(fields[1]), "\(row)")
             #expect([found.firstKey, found.lastKey, found.keyStep] == fields[3..<6].map { Int($0) }, "\(row)")
-            #expect(found.flags.rawValue.nonzeroBitCount == fields[2].count { $0 != "-" }, "\(row)")
+            #expect(found.flags.rawValue.nonzeroBitCount == fields[2].count { !"-dltuy".contains($0) }, "\(row)")
             #expect(traits(parts[0].uppercased(), second.uppercased()) == found, "\(row)")
         }
     }
@@ -40,7 +40,6 @@ import Testing
         #expect(traits("SUBSCRIBE").flags.contains(.pubSub))
         #expect(traits("CONFIG", "SET").flags.contains(.admin))
         #expect(traits("CONFIG", "SET") != traits("CONFIG", "GET"))
-        #expect(traits("HELLO").flags.contains(.noAuth))
         #expect(traits("EVAL").flags.contains(.movableKeys))
     }
 

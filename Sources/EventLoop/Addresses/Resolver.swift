@@ -35,18 +35,16 @@ public enum Resolver {
         hints.ai_flags = AI_ADDRCONFIG
         var list: UnsafeMutablePointer<addrinfo>?
         let code = getaddrinfo(host, nil, &hints, &list)
-        guard code == 0 else {
+        guard code == 0, let list else {
             return .failure(IOError("resolve \(host)", detail: String(cString: gai_strerror(code))))
         }
         defer { freeaddrinfo(list) }
         var found: [SocketAddress] = []
-        var next = list
-        while let entry = next {
+        for entry in sequence(first: list, next: { $0.pointee.ai_next }) {
             var storage = sockaddr_storage()
             let length = min(Int(entry.pointee.ai_addrlen), MemoryLayout<sockaddr_storage>.size)
             if let address = entry.pointee.ai_addr { memcpy(&storage, address, length) }
             if let ip = SocketAddress(storage)?.ip { found.append(SocketAddress(ip, port: port)) }
-            next = entry.pointee.ai_next
         }
         return found.isEmpty ? .failure(IOError("resolve \(host)", detail: "no address")) : .success(found.distinct)
     }

@@ -6,6 +6,5 @@ public struct ShortStamp: Sendable {
 
     public init(_ milliseconds: Int) { lowBits = UInt32(truncatingIfNeeded: milliseconds) }
 
-    /// Returns the milliseconds that have passed at `now`.
     public func milliseconds(until now: Int) -> Int { Int(UInt32(truncatingIfNeeded: now) &- lowBits) }
 }

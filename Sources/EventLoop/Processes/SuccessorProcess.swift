@@ -36,7 +36,7 @@ public final class SuccessorProcess {
         defer { close(ends[1]) }
         do throws(IOError) {
             process = try ChildProcess(
-                CommandLine.arguments, descriptors: sockets.map(\.descriptor) + [ends[1]],
+                CommandLine.arguments, descriptors: sockets.map(\.fd) + [ends[1]],
                 variables: [
                     "LISTEN_FDS": "\(sockets.count)", "LISTEN_PID": nil, "LISTEN_FDNAMES": nil, InheritedSockets.predecessorVariable: "\(getpid())",
                     InheritedSockets.noteVariable: note,

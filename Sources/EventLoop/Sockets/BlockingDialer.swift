@@ -3,7 +3,6 @@ import Glibc
 
 /// Does for a ``BlockingStream`` what a ``Dialer`` does on a loop.
 enum BlockingDialer {
-    /// Returns a blocking descriptor that is connected to one of `addresses`.
     static func connect(to addresses: [SocketAddress], timeoutMilliseconds: Int) throws(IOError) -> Int32 {
         var untried = addresses[...]
         var attempts: [(fd: Int32, address: SocketAddress)] = []

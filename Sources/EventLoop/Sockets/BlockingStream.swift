@@ -47,7 +47,6 @@ public final class BlockingStream {
         }
     }
 
-    /// Sends all of `bytes`.
     public func write(_ bytes: [UInt8]) throws(IOError) {
         var sent = 0
         while sent < bytes.count {

@@ -5,8 +5,7 @@ import Glibc
 public final class ListeningSocket: Sendable {
     private static let backlog: Int32 = 4096
 
-    fileprivate let fd: Int32
-    var descriptor: Int32 { fd }
+    let fd: Int32
     private let file: UnixSocketFile?
     /// Where it listens. If port 0 was requested, this has the actual port.
     public let address: SocketAddress

@@ -6,7 +6,6 @@ public final class PreambleReader: SocketEventHandler {
     /// What the bytes received so far amount to.
     public enum Verdict {
         case incomplete
-        /// The preamble is complete and has this many bytes.
         case complete(byteCount: Int)
         case malformed
     }

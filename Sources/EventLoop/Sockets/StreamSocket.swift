@@ -24,7 +24,6 @@ public final class StreamSocket: SocketEventHandler {
     /// The most bytes for which a copy costs less than an interruption by a system call.
     private static let copiedBytesMax = 2048
 
-    /// How input is read.
     private enum Input { case singly, gathered, ended }
 
     // With more than these four bytes beside the descriptor, every idle client would take 16 bytes more.
@@ -39,14 +38,12 @@ public final class StreamSocket: SocketEventHandler {
     /// State that few connections need; nil if there is none.
     var extras: StreamExtras?
 
-    /// Creates the socket of an accepted connection.
     public init(_ loop: EventLoop, accepted fd: Int32, delegate: any StreamSocketDelegate) {
         self.fd = fd
         self.delegate = delegate
         phase = .open
         super.init(loop)
         watchReadable()
-        readEvent?.add()
     }
 
     /// Creates a connection without a descriptor.

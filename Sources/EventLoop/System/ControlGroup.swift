@@ -54,11 +54,5 @@ public struct ControlGroup {
     /// Returns the words of a file as numbers, with nil for a word such as `max`.
     private func numbers(in path: String) -> [Int?] { read(path).split(whereSeparator: \.isWhitespace).map { Int($0) } }
 
-    private static func text(of path: String) -> String {
-        guard let file = fopen(path, "re") else { return "" }
-        defer { fclose(file) }
-        var buffer = [UInt8](repeating: 0, count: 16_384)
-        let count = fread(&buffer, 1, buffer.count, file)
-        return String(decoding: buffer.prefix(count), as: UTF8.self)
-    }
+    private static func text(of path: String) -> String { String(decoding: (try? BoundedFile.read(path))?.prefix(16_384) ?? [], as: UTF8.self) }
 }

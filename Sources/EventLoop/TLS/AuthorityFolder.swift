@@ -15,7 +15,6 @@ public struct AuthorityFolder {
         self.names = names
     }
 
-    /// Whether the folder has no certificate.
     public var isEmpty: Bool { !hasHashedNames && !files.contains { holdsCertificate($0) } }
 
     /// The files that OpenSSL must be told of. A folder that was prepared for OpenSSL may hold other certificates, which nobody has meant to trust.

@@ -1,3 +1,4 @@
+import Bytes
 import COpenSSL
 
 /// OpenSSL digests that protocols require. None is used for security.
@@ -18,7 +19,7 @@ public enum Digests {
         return hexadecimal(digest)
     }
 
-    public static func hexadecimal(_ digest: [UInt8]) -> String { digest.map { String(Int($0) | 0x100, radix: 16).dropFirst() }.joined() }
+    public static func hexadecimal(_ digest: [UInt8]) -> String { digest.map { String(hexadecimal: $0, digits: 2) }.joined() }
 
     /// Returns the SHA-1 of `bytes`, for the WebSocket handshake (RFC 6455, section 4.2.2).
     public static func sha1(_ bytes: Span<UInt8>) -> [UInt8] {

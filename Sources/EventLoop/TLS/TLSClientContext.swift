@@ -36,7 +36,6 @@ public struct TLSClientContext: Sendable {
     /// Seconds until the client certificate expires; nil without one.
     public var certificateSecondsLeft: Int? { context.certificateSecondsLeft }
 
-    /// OpenSSL's name and version.
     static var libraryVersion: UnsafePointer<CChar> { OpenSSL_version(OPENSSL_VERSION) }
 
     /// Returns a client connection on `fd`. The certificate must be for `host` (a name or an IP address), unless the context sets
