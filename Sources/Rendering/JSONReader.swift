@@ -9,8 +9,6 @@ public struct JSONCommandRules: Equatable, Sendable {
     public var commandCountMax: Int
     /// Deepest nesting within an argument if ``acceptsNested`` is set; at most ``ReplyNesting/depthMax``.
     public var nestingDepthMax: Int
-    /// Whether `true` and `false` are accepted as arguments, spelled like that.
-    public var acceptsBooleans: Bool
     /// Whether `null` is accepted as an argument, so that the caller can refuse that command alone (``JSONCommand/hasNull``).
     /// It is usually a value that the client lost by mistake.
     public var acceptsNull: Bool
@@ -20,13 +18,12 @@ public struct JSONCommandRules: Equatable, Sendable {
     public var replacesHalfSurrogates: Bool
 
     public init(
-        argumentCountMax: Int, commandCountMax: Int, nestingDepthMax: Int = 32, acceptsBooleans: Bool = true,
+        argumentCountMax: Int, commandCountMax: Int, nestingDepthMax: Int = 32,
         acceptsNull: Bool = false, acceptsNested: Bool = false, replacesHalfSurrogates: Bool = false
     ) {
         self.argumentCountMax = argumentCountMax
         self.commandCountMax = commandCountMax
         self.nestingDepthMax = nestingDepthMax
-        self.acceptsBooleans = acceptsBooleans
         self.acceptsNull = acceptsNull
         self.acceptsNested = acceptsNested
         self.replacesHalfSurrogates = replacesHalfSurrogates
@@ -43,7 +40,6 @@ public struct JSONCommand: Equatable, Sendable {
     public internal(set) var firstArgument: Range<Int>?
     /// Number of strings in the array, including the name.
     public internal(set) var argumentCount: Int
-    /// Whether an argument was `null`.
     public internal(set) var hasNull = false
 
     /// Returns where `word` is within ``bytes``.
@@ -58,34 +54,27 @@ public struct JSONCommand: Equatable, Sendable {
 ///
 /// The output is at most about four times as long as the text (`1,` becomes `$1 1`), and no other memory is used.
 public enum JSONReader {
-    /// Appends the single command in `text`.
-    public static func appendCommand(
-        _ text: Span<UInt8>, rules: JSONCommandRules, to output: inout [UInt8]
-    ) throws(JSONProblem) -> JSONCommand {
-        let start = output.count
-        var reader = JSONCommandReader(rules: rules)
-        do throws(JSONProblem) {
-            try reader.begin(in: text)
-            let command = try reader.command(in: text, to: &output)
-            try reader.end(in: text)
-            return command
-        } catch {
-            output.removeSubrange(start...)
-            throw error
-        }
+    public static func appendCommand(_ text: Span<UInt8>, rules: JSONCommandRules, to output: inout [UInt8]) throws(JSONProblem) -> JSONCommand {
+        try read(text, rules, to: &output) { reader, output throws(JSONProblem) in try reader.command(in: text, to: &output) }
     }
 
     /// Appends the commands in `text`, an array of commands, one after another. The array may be empty.
-    public static func appendCommands(
-        _ text: Span<UInt8>, rules: JSONCommandRules, to output: inout [UInt8]
-    ) throws(JSONProblem) -> [JSONCommand] {
+    public static func appendCommands(_ text: Span<UInt8>, rules: JSONCommandRules, to output: inout [UInt8]) throws(JSONProblem) -> [JSONCommand] {
+        try read(text, rules, to: &output) { reader, output throws(JSONProblem) in try reader.commands(in: text, to: &output) }
+    }
+
+    /// Reads all of `text` by `content`. After an error, `output` is as it was.
+    @inline(always) private static func read<Content>(
+        _ text: Span<UInt8>, _ rules: JSONCommandRules, to output: inout [UInt8],
+        _ content: (inout JSONCommandReader, inout [UInt8]) throws(JSONProblem) -> Content
+    ) throws(JSONProblem) -> Content {
         let start = output.count
         var reader = JSONCommandReader(rules: rules)
         do throws(JSONProblem) {
             try reader.begin(in: text)
-            let commands = try reader.commands(in: text, to: &output)
-            try reader.end(in: text)
-            return commands
+            let read: Content = try content(&reader, &output)
+            try reader.scanner.end(in: text)
+            return read
         } catch {
             output.removeSubrange(start...)
             throw error
@@ -95,7 +84,7 @@ public enum JSONReader {
 
 /// Parses one JSON text.
 private struct JSONCommandReader {
-    private var scanner: JSONScanner
+    var scanner: JSONScanner
     private let rules: JSONCommandRules
 
     init(rules: JSONCommandRules) {
@@ -108,8 +97,6 @@ private struct JSONCommandReader {
         guard text[0] < 0xFE || text[1] < 0xFE else { throw problem("the text is in UTF-16; send it in UTF-8") }
         scanner.skipByteOrderMark(in: text)
     }
-
-    mutating func end(in text: Span<UInt8>) throws(JSONProblem) { try scanner.end(in: text) }
 
     mutating func commands(in text: Span<UInt8>, to output: inout [UInt8]) throws(JSONProblem) -> [JSONCommand] {
         guard scanner.take(UInt8(ascii: "["), in: text) else { throw problem("a list of commands is expected") }
@@ -176,7 +163,7 @@ private struct JSONCommandReader {
             return append(text.extracting(start..<scanner.index), to: &output)
         case UInt8(ascii: "t"), UInt8(ascii: "f"), UInt8(ascii: "n"):
             let word = try scanner.word(in: text)
-            guard text[word.lowerBound] == UInt8(ascii: "n") ? rules.acceptsNull : rules.acceptsBooleans else {
+            guard text[word.lowerBound] != UInt8(ascii: "n") || rules.acceptsNull else {
                 throw JSONProblem(offset: word.lowerBound, reason: "an argument is a string or a number")
             }
             return append(text.extracting(word), to: &output)

@@ -9,15 +9,10 @@ extension JSONWriter {
     /// type, so they can be told apart.
     mutating func places(_ token: ReplyToken, in bytes: Span<UInt8>, to output: inout [UInt8]) -> Bool {
         guard case .array(let count) = token, count > 0 else { return false }
-        output.append(UInt8(ascii: "["))
-        for index in 0..<count {
-            if index > 0 { output.append(UInt8(ascii: ",")) }
-            guard case .array(let fields)? = reader.nextValue(in: bytes, depth: 1), fields >= 2, fields <= 4,
-                place(fields, in: bytes, to: &output)
-            else { return false }
+        return output.appendJSON(items: count) { output in
+            guard case .array(let fields)? = reader.nextValue(in: bytes, depth: 1), fields >= 2, fields <= 4 else { return false }
+            return place(fields, in: bytes, to: &output)
         }
-        output.append(UInt8(ascii: "]"))
-        return true
     }
 
     private mutating func place(_ fields: Int, in bytes: Span<UInt8>, to output: inout [UInt8]) -> Bool {

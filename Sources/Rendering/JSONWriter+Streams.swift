@@ -8,13 +8,11 @@ extension JSONWriter {
     /// A pending entry may have been deleted. XREADGROUP then has nil for its fields, and XCLAIM of Redis 6.2 for the whole entry.
     mutating func messages(_ token: ReplyToken, in bytes: Span<UInt8>, to output: inout [UInt8]) -> Bool {
         guard case .array(let count) = token else { return false }
-        output.append(UInt8(ascii: "["))
-        for index in 0..<count {
-            if index > 0 { output.append(UInt8(ascii: ",")) }
+        return output.appendJSON(items: count) { output in
             guard let entry = reader.nextValue(in: bytes, depth: 2) else { return false }
             if entry.isNil {
                 output.append("null" as StaticString)
-                continue
+                return true
             }
             guard case .array(2) = entry, case .bulkString(let id)? = reader.nextValue(in: bytes, depth: 3) else { return false }
             output.append("{\"id\":" as StaticString)
@@ -22,9 +20,8 @@ extension JSONWriter {
             output.append(",\"msg\":" as StaticString)
             guard let message = reader.nextValue(in: bytes, depth: 3), fields(message, in: bytes, to: &output) else { return false }
             output.append(UInt8(ascii: "}"))
+            return true
         }
-        output.append(UInt8(ascii: "]"))
-        return true
     }
 
     /// Writes the fields of an entry. The values of a repeated field become a list, because most JSON parsers keep only one of
@@ -74,18 +71,15 @@ extension JSONWriter {
     /// Writes `[[stream,messages],…]` as `{stream:messages,…}`.
     mutating func streams(_ token: ReplyToken, in bytes: Span<UInt8>, to output: inout [UInt8]) -> Bool {
         guard case .array(let count) = token else { return false }
-        output.append(UInt8(ascii: "{"))
-        for index in 0..<count {
-            if index > 0 { output.append(UInt8(ascii: ",")) }
+        return output.appendJSON(items: count, isObject: true) { output in
             guard case .array(2)? = reader.nextValue(in: bytes, depth: 1),
                 case .bulkString(let name)? = reader.nextValue(in: bytes, depth: 2)
             else { return false }
             string(bytes.extracting(name), to: &output)
             output.append(UInt8(ascii: ":"))
-            guard let list = reader.nextValue(in: bytes, depth: 2), messages(list, in: bytes, to: &output) else { return false }
+            guard let list = reader.nextValue(in: bytes, depth: 2) else { return false }
+            return messages(list, in: bytes, to: &output)
         }
-        output.append(UInt8(ascii: "}"))
-        return true
     }
 
     /// Writes the summary `[count,first id,last id,[[consumer,count],…]]`, or the list of messages `[[id,…],…]`.
@@ -127,27 +121,20 @@ extension JSONWriter {
     /// Writes the counts as strings, as Redis sends them.
     private mutating func messagesPerConsumer(_ token: ReplyToken, in bytes: Span<UInt8>, to output: inout [UInt8]) -> Bool {
         guard case .array(let count) = token else { return false }
-        output.append(UInt8(ascii: "{"))
-        for index in 0..<count {
-            if index > 0 { output.append(UInt8(ascii: ",")) }
+        return output.appendJSON(items: count, isObject: true) { output in
             guard case .array(2)? = reader.nextValue(in: bytes, depth: 2),
                 case .bulkString(let consumer)? = reader.nextValue(in: bytes, depth: 3)
             else { return false }
             string(bytes.extracting(consumer), to: &output)
             output.append(UInt8(ascii: ":"))
-            guard let messages = reader.nextValue(in: bytes, depth: 3), messages.aggregate == nil,
-                value(messages, in: bytes, depth: 3, to: &output)
-            else { return false }
+            guard let messages = reader.nextValue(in: bytes, depth: 3), messages.aggregate == nil else { return false }
+            return value(messages, in: bytes, depth: 3, to: &output)
         }
-        output.append(UInt8(ascii: "}"))
-        return true
     }
 
     /// Writes `[{"id":id,"owner":consumer,"elapsedtime":milliseconds,"deliveries":count},…]`.
     private mutating func pendingMessages(_ count: Int, in bytes: Span<UInt8>, to output: inout [UInt8]) -> Bool {
-        output.append(UInt8(ascii: "["))
-        for index in 0..<count {
-            if index > 0 { output.append(UInt8(ascii: ",")) }
+        output.appendJSON(items: count) { output in
             guard case .array(4)? = reader.nextValue(in: bytes, depth: 1),
                 case .bulkString(let id)? = reader.nextValue(in: bytes, depth: 2),
                 case .bulkString(let owner)? = reader.nextValue(in: bytes, depth: 2),
@@ -163,8 +150,7 @@ extension JSONWriter {
             output.append(",\"deliveries\":" as StaticString)
             Decimal.append(deliveries, to: &output)
             output.append(UInt8(ascii: "}"))
+            return true
         }
-        output.append(UInt8(ascii: "]"))
-        return true
     }
 }

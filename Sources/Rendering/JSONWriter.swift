@@ -9,6 +9,7 @@ struct JSONWriter: JSONListWriter {
     /// Whether any text so far was not valid UTF-8.
     private(set) var replaced = false
     let rules: RenderRules
+    var isBase64: Bool { rules.isBase64 }
 
     mutating func reply(_ bytes: Span<UInt8>, shape: ReplyShape, to output: inout [UInt8]) -> Bool {
         guard let token = reader.nextValue(in: bytes, depth: 0) else { return false }
@@ -40,14 +41,6 @@ struct JSONWriter: JSONListWriter {
         case .pending: pending(token, in: bytes, to: &output)
         case .places: places(token, in: bytes, to: &output)
         }
-    }
-
-    /// Writes a string of the reply.
-    @inline(__always) mutating func string(_ bytes: Span<UInt8>, to output: inout [UInt8]) {
-        guard rules.isBase64 else { return text(bytes, to: &output) }
-        output.append(UInt8(ascii: "\""))
-        Base64.append(bytes, to: &output)
-        output.append(UInt8(ascii: "\""))
     }
 
     /// Writes text that is never encoded in base64: the command's name, a status, an error, or a number that JSON cannot express.
@@ -91,22 +84,16 @@ struct JSONWriter: JSONListWriter {
         var elements = all
         var isFirst = true
         output.append(UInt8(ascii: "{"))
-        while true {
-            switch reader.nextElement(of: &elements, in: bytes, depth: depth) {
-            case .broken: return false
-            case .end:
-                output.append(UInt8(ascii: "}"))
-                return true
-            case .element(let key):
-                if !isFirst { output.append(UInt8(ascii: ",")) }
-                isFirst = false
-                guard self.key(key, in: bytes, depth: depth + 1, to: &output) else { return false }
-                output.append(UInt8(ascii: ":"))
-                guard case .element(let token) = reader.nextElement(of: &elements, in: bytes, depth: depth),
-                    value(token, in: bytes, depth: depth + 1, to: &output)
-                else { return false }
-            }
+        while let key = reader.nextElement(of: &elements, in: bytes, depth: depth) {
+            if !isFirst { output.append(UInt8(ascii: ",")) }
+            isFirst = false
+            guard self.key(key, in: bytes, depth: depth + 1, to: &output) else { return false }
+            output.append(UInt8(ascii: ":"))
+            guard let token = reader.nextElement(of: &elements, in: bytes, depth: depth) else { return false }
+            guard value(token, in: bytes, depth: depth + 1, to: &output) else { return false }
         }
+        output.append(UInt8(ascii: "}"))
+        return !elements.isBroken
     }
 
     /// Writes the key of a member. JSON keys are strings, so a scalar is written as its text and an aggregate as its JSON.

@@ -25,10 +25,8 @@ public enum MessagePackRenderer {
 
 /// Writes one reply. A function returns false if the bytes are invalid; the output must then be discarded.
 private struct MessagePackWriter {
-    private var reader = ReplyReader()
-    private let isWebdis: Bool
-
-    init(isWebdis: Bool) { self.isWebdis = isWebdis }
+    var reader = ReplyReader()
+    let isWebdis: Bool
 
     mutating func reply(_ bytes: Span<UInt8>, shape: ReplyShape, to output: inout [UInt8]) -> Bool {
         guard let token = reader.nextValue(in: bytes, depth: 0) else { return false }
@@ -78,27 +76,20 @@ private struct MessagePackWriter {
     ) -> Bool {
         guard depth < ReplyNesting.depthMax else { return false }
         var open: Int?
-        switch all {
-        case .counted(let count):
-            guard isMap ? MessagePack.appendMapHead(count / 2, to: &output) : MessagePack.appendArrayHead(count, to: &output)
-            else { return false }
-        case .untilEnd: open = MessagePack.appendOpenHead(isMap: isMap, to: &output)
+        if case .counted(let count) = all {
+            guard isMap ? MessagePack.appendMapHead(count / 2, to: &output) : MessagePack.appendArrayHead(count, to: &output) else { return false }
+        } else {
+            open = MessagePack.appendOpenHead(isMap: isMap, to: &output)
         }
         var elements = all
         var written = 0
-        while true {
-            switch reader.nextElement(of: &elements, in: bytes, depth: depth) {
-            case .broken: return false
-            case .end:
-                // A streamed map that ends after a key is invalid.
-                guard let open else { return true }
-                guard !isMap || written & 1 == 0 else { return false }
-                return MessagePack.close(open, count: isMap ? written / 2 : written, in: &output)
-            case .element(let token):
-                guard value(token, in: bytes, depth: depth + 1, to: &output) else { return false }
-                written &+= 1
-            }
+        while let token = reader.nextElement(of: &elements, in: bytes, depth: depth) {
+            guard value(token, in: bytes, depth: depth + 1, to: &output) else { return false }
+            written &+= 1
         }
+        guard let open, !elements.isBroken else { return !elements.isBroken }
+        // A streamed map that ends after a key is invalid.
+        return (!isMap || written & 1 == 0) && MessagePack.close(open, count: isMap ? written / 2 : written, in: &output)
     }
 
     /// Writes INFO as a map with an entry for each line of ``InformationLines``, which must be counted first.

@@ -9,7 +9,7 @@ public enum RESP2Renderer {
     public static func append(_ reply: Span<UInt8>, to output: inout [UInt8]) -> RenderOutcome {
         let start = output.count
         var writer = RESP2Writer()
-        guard writer.reply(reply, to: &output) else {
+        guard let token = writer.reader.nextValue(in: reply, depth: 0), writer.value(token, in: reply, depth: 0, to: &output) else {
             output.removeSubrange(start...)
             return .unrenderable
         }
@@ -19,14 +19,9 @@ public enum RESP2Renderer {
 
 /// Writes one reply. A function returns false if the bytes are invalid; the output must then be discarded.
 private struct RESP2Writer {
-    private var reader = ReplyReader()
+    var reader = ReplyReader()
 
-    mutating func reply(_ bytes: Span<UInt8>, to output: inout [UInt8]) -> Bool {
-        guard let token = reader.nextValue(in: bytes, depth: 0) else { return false }
-        return value(token, in: bytes, depth: 0, to: &output)
-    }
-
-    private mutating func value(_ token: ReplyToken, in bytes: Span<UInt8>, depth: Int, to output: inout [UInt8]) -> Bool {
+    mutating func value(_ token: ReplyToken, in bytes: Span<UInt8>, depth: Int, to output: inout [UInt8]) -> Bool {
         switch token {
         case .simpleString(let range): line("+", bytes.extracting(range), to: &output)
         case .simpleError(let range), .bulkError(let range): line("-", bytes.extracting(range), to: &output)
@@ -44,17 +39,15 @@ private struct RESP2Writer {
             bulk(joined.span, to: &output)
         default:
             guard depth < ReplyNesting.depthMax, let elements = token.aggregate?.elements else { return false }
-            switch elements {
-            case .counted(let count):
+            if case .counted(let count) = elements {
                 CommandWriter.appendHead(argumentCount: count, to: &output)
                 return list(elements, in: bytes, depth: depth, to: &output) != nil
-            case .untilEnd:
-                // RESP2 has the number of elements at the beginning, but it is known only at the end.
-                var inner: [UInt8] = []
-                guard let count = list(elements, in: bytes, depth: depth, to: &inner) else { return false }
-                CommandWriter.appendHead(argumentCount: count, to: &output)
-                output.append(contentsOf: inner)
             }
+            // RESP2 has the number of elements at the beginning, but it is known only at the end.
+            var inner: [UInt8] = []
+            guard let count = list(elements, in: bytes, depth: depth, to: &inner) else { return false }
+            CommandWriter.appendHead(argumentCount: count, to: &output)
+            output.append(contentsOf: inner)
         }
         return true
     }
@@ -63,15 +56,11 @@ private struct RESP2Writer {
     private mutating func list(_ all: AggregateElements, in bytes: Span<UInt8>, depth: Int, to output: inout [UInt8]) -> Int? {
         var elements = all
         var count = 0
-        while true {
-            switch reader.nextElement(of: &elements, in: bytes, depth: depth) {
-            case .broken: return nil
-            case .end: return count
-            case .element(let token):
-                guard value(token, in: bytes, depth: depth + 1, to: &output) else { return nil }
-                count &+= 1
-            }
+        while let token = reader.nextElement(of: &elements, in: bytes, depth: depth) {
+            guard value(token, in: bytes, depth: depth + 1, to: &output) else { return nil }
+            count &+= 1
         }
+        return elements.isBroken ? nil : count
     }
 
     private func bulk(_ text: Span<UInt8>, to output: inout [UInt8]) {

@@ -4,7 +4,6 @@ import Bytes
 public enum RenderFormat: UInt8, CaseIterable, Equatable, Sendable {
     case json, javaScript, raw, messagePack, plainText, html, xhtml, xml, png, jpg, jpeg, css, binary
 
-    /// The renderer of a format.
     public enum Renderer: Equatable, Sendable { case json, raw, messagePack, text, xml }
 
     /// Returns the format whose extension is exactly `name`, without the dot; nil if there is none, so that the text is not an

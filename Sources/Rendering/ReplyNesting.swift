@@ -7,19 +7,15 @@ public enum ReplyNesting {
     public static let depthMax = 256
 }
 
-/// The remaining elements of an aggregate.
 enum AggregateElements {
     /// This many values; an entry of a map counts as two.
     case counted(Int)
     /// A streamed RESP3 aggregate: values up to its end marker.
     case untilEnd
-}
-
-/// The next step through an aggregate.
-enum ElementStep {
-    case element(ReplyToken)
-    case end
+    /// The reply is malformed, or ends before the aggregate does.
     case broken
+
+    var isBroken: Bool { if case .broken = self { true } else { false } }
 }
 
 extension ReplyToken {
@@ -54,45 +50,30 @@ extension ReplyReader {
         return nil
     }
 
-    /// Returns the next element of the aggregate whose remaining elements are in `elements`.
-    mutating func nextElement(of elements: inout AggregateElements, in bytes: Span<UInt8>, depth: Int) -> ElementStep {
+    /// Returns the next of the remaining `elements`; nil at their end, or if they turn out to be broken.
+    mutating func nextElement(of elements: inout AggregateElements, in bytes: Span<UInt8>, depth: Int) -> ReplyToken? {
         if case .counted(let count) = elements {
-            if count == 0 { return .end }
+            if count == 0 { return nil }
             elements = .counted(count &- 1)
         }
-        guard let token = nextValue(in: bytes, depth: depth) else { return .broken }
         // Use a pattern, because `==` on a token would cost more than everything else here.
-        guard case .aggregateEnd = token else { return .element(token) }
-        if case .untilEnd = elements { return .end }
-        return .broken
-    }
-
-    /// Joins the chunks of a streamed string whose opening token was just read; nil if it does not end.
-    mutating func streamedString(in bytes: Span<UInt8>) -> [UInt8]? {
-        var joined: [UInt8] = []
-        while let token = next(in: bytes) {
-            switch token {
-            case .streamedChunk(let range): joined.append(bytes, in: range)
-            case .streamedStringEnd: return joined
-            default: return nil
-            }
+        switch (nextValue(in: bytes, depth: depth), elements) {
+        case (.aggregateEnd?, .untilEnd): break
+        case (.aggregateEnd?, _), (nil, _): elements = .broken
+        case (let token?, _): return token
         }
         return nil
     }
 
     private mutating func skip(_ elements: inout AggregateElements, in bytes: Span<UInt8>, depth: Int) -> Bool {
         guard depth < ReplyNesting.depthMax else { return false }
-        while true {
-            switch nextElement(of: &elements, in: bytes, depth: depth + 1) {
-            case .end: return true
-            case .broken: return false
-            case .element(let token):
-                if var inner = token.aggregate?.elements {
-                    guard skip(&inner, in: bytes, depth: depth + 1) else { return false }
-                } else if case .streamedString = token, streamedString(in: bytes) == nil {
-                    return false
-                }
+        while let token = nextElement(of: &elements, in: bytes, depth: depth + 1) {
+            if var inner = token.aggregate?.elements {
+                guard skip(&inner, in: bytes, depth: depth + 1) else { return false }
+            } else if case .streamedString = token, streamedString(in: bytes) == nil {
+                return false
             }
         }
+        return !elements.isBroken
     }
 }

@@ -40,30 +40,21 @@ public enum TextRenderer {
 private struct TextWriter {
     var reader = ReplyReader()
     /// Number of elements so far at any depth, including nil ones.
-    private var elementCount = 0
+    var elementCount = 0
     /// Whether a nil element has a separator.
-    private let keepsPlaces: Bool
-    private let findsLineBreaks: Bool
-    private(set) var hasLineBreak: Bool = false
-
-    init(keepsPlaces: Bool, findsLineBreaks: Bool) {
-        self.keepsPlaces = keepsPlaces
-        self.findsLineBreaks = findsLineBreaks
-    }
+    let keepsPlaces: Bool
+    let findsLineBreaks: Bool
+    var hasLineBreak: Bool = false
 
     mutating func value(
         _ token: ReplyToken, in bytes: Span<UInt8>, separator: Span<UInt8>, depth: Int, to output: inout [UInt8]
     ) -> Bool {
         if var elements = token.aggregate?.elements {
             guard depth < ReplyNesting.depthMax else { return false }
-            while true {
-                switch reader.nextElement(of: &elements, in: bytes, depth: depth) {
-                case .broken: return false
-                case .end: return true
-                case .element(let element):
-                    guard value(element, in: bytes, separator: separator, depth: depth + 1, to: &output) else { return false }
-                }
+            while let element = reader.nextElement(of: &elements, in: bytes, depth: depth) {
+                guard value(element, in: bytes, separator: separator, depth: depth + 1, to: &output) else { return false }
             }
+            return !elements.isBroken
         }
         if elementCount > 0, keepsPlaces || !token.isNil { output.append(separator) }
         elementCount &+= 1

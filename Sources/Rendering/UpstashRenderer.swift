@@ -71,14 +71,10 @@ private struct UpstashWriter: JSONListWriter {
 
     mutating func answers(_ token: ReplyToken, in bytes: Span<UInt8>, to output: inout [UInt8]) -> Bool {
         guard case .array(let count) = token else { return answer(token, in: bytes, depth: 0, to: &output) }
-        output.append(UInt8(ascii: "["))
-        for index in 0..<count {
-            if index > 0 { output.append(UInt8(ascii: ",")) }
-            guard let element = reader.nextValue(in: bytes, depth: 1), answer(element, in: bytes, depth: 1, to: &output)
-            else { return false }
+        return output.appendJSON(items: count) { output in
+            guard let element = reader.nextValue(in: bytes, depth: 1) else { return false }
+            return answer(element, in: bytes, depth: 1, to: &output)
         }
-        output.append(UInt8(ascii: "]"))
-        return true
     }
 
     mutating func answer(_ token: ReplyToken, in bytes: Span<UInt8>, depth: Int, to output: inout [UInt8]) -> Bool {
@@ -114,14 +110,7 @@ private struct UpstashWriter: JSONListWriter {
         return true
     }
 
-    private mutating func string(_ bytes: Span<UInt8>, to output: inout [UInt8]) {
-        guard isBase64 else { return text(bytes, to: &output) }
-        output.append(UInt8(ascii: "\""))
-        Base64.append(bytes, to: &output)
-        output.append(UInt8(ascii: "\""))
-    }
-
-    private mutating func text(_ text: Span<UInt8>, to output: inout [UInt8]) {
+    mutating func text(_ text: Span<UInt8>, to output: inout [UInt8]) {
         if JSONText.appendQuoted(text, to: &output) { replaced = true }
     }
 }

@@ -30,25 +30,11 @@ enum WebdisRaw {
             case .bulkString(let range)?:
                 reply.extracting(range).withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &output) }
             case .integer(let number)? where integers.contains(number):
-                output.append(UInt8(ascii: "$"))
-                Decimal.append(digitCount(of: number), to: &output)
-                output.append("\r\n" as StaticString)
-                Decimal.append(number, to: &output)
-                output.append("\r\n" as StaticString)
+                var digits: String = String(number)
+                digits.withUTF8 { CommandWriter.appendBulk($0, to: &output) }
             default: return false
             }
         }
         return true
-    }
-
-    /// Returns the length of `number` in decimal, including its sign.
-    private static func digitCount(of number: Int64) -> Int {
-        var count = number < 0 ? 2 : 1
-        var rest = number.magnitude
-        while rest >= 10 {
-            rest /= 10
-            count &+= 1
-        }
-        return count
     }
 }

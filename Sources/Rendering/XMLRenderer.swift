@@ -99,23 +99,17 @@ private struct XMLWriter {
             }
         var elements = all
         open(name, to: &output)
-        while true {
-            switch reader.nextElement(of: &elements, in: bytes, depth: depth) {
-            case .broken: return false
-            case .end:
-                close(name, to: &output)
-                return true
-            case .element(let element):
-                if isMap { output.append("<entry><key>" as StaticString) }
-                guard value(element, in: bytes, depth: depth + 1, to: &output) else { return false }
-                guard isMap else { continue }
-                output.append("</key><value>" as StaticString)
-                guard case .element(let mapped) = reader.nextElement(of: &elements, in: bytes, depth: depth),
-                    value(mapped, in: bytes, depth: depth + 1, to: &output)
-                else { return false }
-                output.append("</value></entry>" as StaticString)
-            }
+        while let element = reader.nextElement(of: &elements, in: bytes, depth: depth) {
+            if isMap { output.append("<entry><key>" as StaticString) }
+            guard value(element, in: bytes, depth: depth + 1, to: &output) else { return false }
+            guard isMap else { continue }
+            output.append("</key><value>" as StaticString)
+            guard let mapped = reader.nextElement(of: &elements, in: bytes, depth: depth) else { return false }
+            guard value(mapped, in: bytes, depth: depth + 1, to: &output) else { return false }
+            output.append("</value></entry>" as StaticString)
         }
+        close(name, to: &output)
+        return !elements.isBroken
     }
 
     private func text(_ name: StaticString, _ text: Span<UInt8>, to output: inout [UInt8]) {

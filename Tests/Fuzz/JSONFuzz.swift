@@ -17,7 +17,7 @@ private struct JSONFuzz {
         let isWide = input.choice & 4 == 0
         rules = JSONCommandRules(
             argumentCountMax: isWide ? 1000 : 3, commandCountMax: isWide ? 1000 : 2, nestingDepthMax: isWide ? .max : 2,
-            acceptsBooleans: input.choice & 1 == 0, acceptsNull: input.choice & 2 == 0, acceptsNested: input.choice & 8 == 0)
+            acceptsNull: input.choice & 2 == 0, acceptsNested: input.choice & 8 == 0)
     }
 
     func run() {

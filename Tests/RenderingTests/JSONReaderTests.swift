@@ -95,11 +95,10 @@ private func problem(_ text: String, rules: JSONCommandRules = narrow) -> String
         #expect(one("[\"SET\",\(number) ]") == ["SET", number])
     }
 
-    @Test("true and false become words, unless they are refused")
+    @Test("true and false become words")
     func booleans() {
         #expect(one(#"["SET",true,false]"#) == ["SET", "true", "false"])
-        let rules = JSONCommandRules(argumentCountMax: 9, commandCountMax: 9, acceptsBooleans: false, acceptsNull: true)
-        #expect(problem(#"["SET",true]"#, rules: rules) == "7: an argument is a string or a number")
+        let rules = JSONCommandRules(argumentCountMax: 9, commandCountMax: 9, acceptsNull: true)
         #expect(one(#"["SET",null]"#, rules: rules) == ["SET", "null"])
     }
 
