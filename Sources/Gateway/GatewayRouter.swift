@@ -15,7 +15,6 @@ public enum GatewayPlan {
     case reply([UInt8])
     /// Run several commands and combine their replies into one response.
     indirect case batch(GatewayBatch)
-    /// Switch to a WebSocket.
     indirect case upgrade(WebSocketStart)
     /// Report whether there is a master, or only that the server is running.
     indirect case health(HealthQuestion, ResponseFraming)
@@ -140,7 +139,7 @@ public struct GatewayRouter {
     @inline(always) private func present(
         _ command: inout GatewayCommand, query: Range<Int>, of targetBytes: Span<UInt8>, _ head: RequestHead, in bytes: Span<UInt8>
     ) throws(GatewayAnswer) {
-        if let value = head.ifNoneMatch { command.presentation.setOption(\.ifNoneMatch, Self.copy(value, of: bytes)) }
+        if let value = head.ifNoneMatch { command.presentation.setOption(\.ifNoneMatch, [UInt8](bytes.extracting(value))) }
         if head.hasPrecondition || head.ifNoneMatch != nil, !rules.isWebdis { try Preconditions.apply(of: head, in: bytes, to: &command) }
         if command.presentation.format == .html || command.presentation.format == .xhtml { notePage(&command, head) }
         if !query.isEmpty {
@@ -185,7 +184,7 @@ public struct GatewayRouter {
             guard head.method != .head else { throw .methodNotAllowed }
             command.kind = .subscription(isPattern: subscription.isPattern)
             if !rules.isWebdis { command.acceptsEvents = StreamFollower.takesEvents(head, in: bytes) }
-            if command.acceptsEvents, let value = head.field("last-event-id", in: bytes) { command.lastEventID = Self.copy(value, of: bytes) }
+            if command.acceptsEvents, let value = head.field("last-event-id", in: bytes) { command.lastEventID = [UInt8](bytes.extracting(value)) }
         }
         if command.name.count == 5, !rules.isWebdis, let follower = StreamFollower.of(command, head, in: bytes) {
             command.kind = .following(follower)
@@ -253,7 +252,8 @@ public struct GatewayRouter {
             let hasLines: Bool =
                 command.presentation.format == .plainText || name.starts(with: "text/plain".utf8) || name.starts(with: "text/csv".utf8)
             command.presentation.format = hasLines ? .plainText : .binary
-            command.presentation.setOption(\.contentType, rules.isWebdis ? Self.copy(type, of: target) : QueryText.mediaType(target.extracting(type)))
+            command.presentation.setOption(
+                \.contentType, rules.isWebdis ? [UInt8](target.extracting(type)) : QueryText.mediaType(target.extracting(type)))
         }
         if let separator = parameters.separator { command.presentation.setOption(\.separator, text(separator, of: target)) }
         if let filename = parameters.filename { command.presentation.setOption(\.filename, text(filename, of: target)) }
@@ -272,11 +272,7 @@ public struct GatewayRouter {
 
     /// Returns the value of a parameter. Webdis does not decode it.
     private func text(_ range: Range<Int>, of target: Span<UInt8>) -> [UInt8] {
-        rules.isWebdis ? Self.copy(range, of: target) : QueryText.decoded(target.extracting(range))
-    }
-
-    private static func copy(_ range: Range<Int>, of bytes: Span<UInt8>) -> [UInt8] {
-        return [UInt8](bytes.extracting(range))
+        rules.isWebdis ? [UInt8](target.extracting(range)) : QueryText.decoded(target.extracting(range))
     }
 
     /// Returns whether the method is registered or known to Webdis. Other methods get a 501 (RFC 9110, section 15.6.2).

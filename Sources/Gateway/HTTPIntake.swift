@@ -36,16 +36,9 @@ public struct HTTPIntake {
 
         init(_ parser: RequestHeadParser) { self.parser = parser }
 
-        /// Decodes the part of the body in `bytes`.
         func decode(_ bytes: Span<UInt8>) -> BodyDecoder.Progress? {
             defer { held.change(to: body.count) }
             return reading?.decoder.decode(bytes, into: &body)
-        }
-
-        func takeBody() -> GrowingBytes {
-            var taken = GrowingBytes()
-            swap(&taken, &body)
-            return taken
         }
     }
 
@@ -234,7 +227,7 @@ public struct HTTPIntake {
         case .complete(let consumed), .incomplete(let consumed):
             self.partial = nil
             if partial.body.count > LargeRequest.bytesMin {
-                return (.large(LargeRequest(reading.head, reading.headBytes, partial.takeBody(), peer: peer)), consumed)
+                return (.large(LargeRequest(reading.head, reading.headBytes, exchange(&partial.body, with: GrowingBytes()), peer: peer)), consumed)
             }
             let plan = partial.body.withSpan {
                 GatewayRouter(rules, peer: peer).plan(reading.head, in: reading.headBytes.span, body: $0, into: &command)

@@ -69,7 +69,6 @@ final class HTTPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection,
     }
 
     var service: Int { Int(serviceNumber) }
-    /// The gateway's current rules.
     var rules: GatewayRules { http.rules[service] }
     /// The client's socket; nil once its service has ended.
     var socket: StreamSocket? { flags[.hasLeft] ? nil : connection }

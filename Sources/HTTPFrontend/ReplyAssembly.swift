@@ -108,7 +108,6 @@ final class ReplyAssembly {
 
     var hasPart: Bool { !part.isEmpty || refusal != nil }
 
-    /// Drops the received part of the current reply.
     func forgetPart() {
         part.removeAll()
         refusal = nil

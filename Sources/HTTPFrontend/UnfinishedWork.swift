@@ -12,7 +12,6 @@ final class UnfinishedWork {
         case run(GatewayCommand)
         /// Answer with a reply that is already known.
         case reply(ReplyPresentation, [UInt8])
-        /// Switch to a WebSocket.
         case upgrade(WebSocketStart)
         /// Run several commands, one after another or as one transaction.
         case batch(GatewayBatch)
@@ -45,7 +44,6 @@ final class UnfinishedWork {
     var backlog = FirstInFirstOut<Step>()
     /// Whether they have waited so long for a link that they are refused during the current call.
     var isOverdue = false
-    /// Unprocessed input.
     var input = ByteBuffer()
     var replies: ReplyAssembly?
     /// Bytes of a request that is being planned on another thread; nil for none.

@@ -24,10 +24,7 @@ struct ScriptHash: Hashable, Sendable {
         }
     }
 
-    var digits: [UInt8] {
-        let (first, rest): (String, String) = (String(head, radix: 16), String(tail, radix: 16))
-        return Array((String(repeating: "0", count: 8 - first.count) + first + String(repeating: "0", count: 32 - rest.count) + rest).utf8)
-    }
+    var digits: [UInt8] { Array((String(hexadecimal: head, digits: 8) + String(hexadecimal: tail, digits: 32)).utf8) }
 
     private mutating func shiftIn(_ digit: UInt8) {
         head = head << 4 | UInt32(tail >> 124)

@@ -18,7 +18,6 @@ public struct CommandGate {
     /// The same for ``tokenLimit``.
     private let limiting: ApplyingRules?
 
-    /// Creates the gate for `client` under the current rules.
     public init(_ client: GatewayClient, _ rules: GatewayRules) {
         self.client = client
         self.rules = rules

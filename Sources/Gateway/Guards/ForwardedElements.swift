@@ -1,13 +1,13 @@
 import Bytes
+import HTTP1
 
 /// Parses the addresses in the header fields with which proxies name their clients.
 enum ForwardedElements {
     /// Appends the address in the `for=` of each element of `value`, a `Forwarded` field (RFC 7239, section 4). It is nil for an
     /// element that names none, hides it (`unknown`, `_name`) or cannot be parsed.
     static func append(_ value: Span<UInt8>, to chain: inout [IPAddress?]) {
-        var scan = Scan(value)
-        while scan.skipBlanks(), !scan.isAtEnd {
-            if scan.take(UInt8(ascii: ",")) { continue }
+        var scan = Scan(rest: [UInt8](value)[...])
+        while scan.skipToElement() {
             guard let element = scan.element() else {
                 // After a syntax error, the next elements cannot be told apart.
                 chain.append(nil)
@@ -19,16 +19,12 @@ enum ForwardedElements {
 
     /// Appends the addresses of a plain list, as in `X-Forwarded-For`; nil for entries that are not addresses.
     static func append(list value: Span<UInt8>, to chain: inout [IPAddress?]) {
-        var start = 0
-        while start <= value.count {
-            let end = ByteSearch.firstIndex(of: UInt8(ascii: ","), in: value, from: start) ?? value.count
-            var (first, last) = (start, end)
-            while first < last, Scan.isBlank(value[first]) { first += 1 }
-            while last > first, Scan.isBlank(value[last - 1]) { last -= 1 }
+        value.forEachPart(separatedBy: UInt8(ascii: ",")) { part in
+            let text: Span<UInt8> = part.extracting(FieldSyntax.trimmed(part.indices, in: part))
             // Some proxies quote an address with a port here too.
-            if last - first >= 2, value[first] == Scan.quote, value[last - 1] == Scan.quote { (first, last) = (first + 1, last - 1) }
-            if first < last { chain.append(address(value.extracting(first..<last))) }
-            start = end + 1
+            let isQuoted: Bool = text.count >= 2 && text[0] == Scan.quote && text[text.count - 1] == Scan.quote
+            let bare: Span<UInt8> = isQuoted ? text.extracting(1..<(text.count - 1)) : text
+            if !bare.isEmpty { chain.append(address(bare)) }
         }
     }
 
@@ -51,31 +47,25 @@ enum ForwardedElements {
     private static func isPort(_ text: Span<UInt8>) -> Bool {
         guard text.count > 0 else { return true }
         guard text[0] == UInt8(ascii: ":"), text.count > 1 else { return false }
-        for index in 1..<text.count where !ASCII.isDigit(text[index]) && text[1] != UInt8(ascii: "_") { return false }
-        return true
+        return text[1] == UInt8(ascii: "_") || text.indices.dropFirst().allSatisfy { ASCII.isDigit(text[$0]) }
     }
 
     /// A cursor in the value of a `Forwarded` field.
     private struct Scan {
         static let quote = UInt8(ascii: "\"")
 
-        private var text: [UInt8] = []
-        private var place = 0
+        var rest: ArraySlice<UInt8>
 
-        init(_ value: Span<UInt8>) { text.append(value) }
-
-        var isAtEnd: Bool { place >= text.count }
-
-        /// Skips blanks; always returns true.
-        mutating func skipBlanks() -> Bool {
-            while !isAtEnd, Self.isBlank(text[place]) { place += 1 }
+        mutating func take(_ byte: UInt8) -> Bool {
+            guard rest.first == byte else { return false }
+            rest.removeFirst()
             return true
         }
 
-        mutating func take(_ byte: UInt8) -> Bool {
-            guard !isAtEnd, text[place] == byte else { return false }
-            place += 1
-            return true
+        /// Skips blanks and empty elements. Returns whether an element follows.
+        mutating func skipToElement() -> Bool {
+            rest = rest.drop { FieldSyntax.isBlank($0) || $0 == UInt8(ascii: ",") }
+            return !rest.isEmpty
         }
 
         /// Reads the pairs up to the next comma or the end. Returns the value of `for`, if there is one; nil if the element is
@@ -83,8 +73,8 @@ enum ForwardedElements {
         mutating func element() -> [UInt8]?? {
             var found: [UInt8]?
             while true {
-                _ = skipBlanks()
-                if !isAtEnd, text[place] != UInt8(ascii: ";"), text[place] != UInt8(ascii: ",") {
+                rest = rest.drop(while: FieldSyntax.isBlank)
+                if let next = rest.first, next != UInt8(ascii: ";"), next != UInt8(ascii: ",") {
                     let name = token()
                     guard !name.isEmpty, take(UInt8(ascii: "=")), let value = value() else { return nil }
                     if ASCII.equalsIgnoringCase(name, "for") {
@@ -93,8 +83,8 @@ enum ForwardedElements {
                         found = value
                     }
                 }
-                _ = skipBlanks()
-                if isAtEnd || text[place] == UInt8(ascii: ",") { return .some(found) }
+                rest = rest.drop(while: FieldSyntax.isBlank)
+                if rest.isEmpty || rest.first == UInt8(ascii: ",") { return .some(found) }
                 guard take(UInt8(ascii: ";")) else { return nil }
             }
         }
@@ -104,25 +94,18 @@ enum ForwardedElements {
         private mutating func value() -> [UInt8]? {
             guard take(Self.quote) else { return token() }
             var value: [UInt8] = []
-            while !isAtEnd {
-                if take(Self.quote) { return value }
-                if take(UInt8(ascii: "\\")), isAtEnd { return nil }
-                value.append(text[place])
-                place += 1
+            while !take(Self.quote) {
+                _ = take(UInt8(ascii: "\\"))
+                guard let byte = rest.popFirst() else { return nil }
+                value.append(byte)
             }
-            return nil
+            return value
         }
 
         private mutating func token() -> [UInt8] {
-            let start = place
-            while !isAtEnd, !Self.endsToken(text[place]) { place += 1 }
-            return Array(text[start..<place])
+            let token: ArraySlice<UInt8> = rest.prefix { !FieldSyntax.isBlank($0) && !",;=\"".utf8.contains($0) }
+            rest = rest[token.endIndex...]
+            return Array(token)
         }
-
-        private static func endsToken(_ byte: UInt8) -> Bool {
-            isBlank(byte) || byte == UInt8(ascii: ",") || byte == UInt8(ascii: ";") || byte == UInt8(ascii: "=") || byte == quote
-        }
-
-        static func isBlank(_ byte: UInt8) -> Bool { byte == ASCII.space || byte == 0x09 }
     }
 }

@@ -54,8 +54,7 @@ public enum HostName {
     public static func isPrivate(_ host: Span<UInt8>, allowsOneLabel: Bool) -> Bool {
         if isLocal(host, allowsOneLabel: allowsOneLabel) { return true }
         let name = host.extracting(0..<bareCount(host))
-        for suffix in privateSuffixes where ASCII.equalsIgnoringCase(name.extracting(last: suffix.utf8CodeUnitCount), suffix) { return true }
-        return false
+        return privateSuffixes.contains { ASCII.equalsIgnoringCase(name.extracting(last: $0.utf8CodeUnitCount), $0) }
     }
 
     /// ICANN reserves `.internal`.

@@ -80,10 +80,8 @@ public struct OriginRules: Sendable, Equatable {
     /// both schemes match.
     private static func isOwn(_ origin: Span<UInt8>, host: Span<UInt8>) -> Bool {
         guard host.count > 0 else { return false }
-        for scheme in ["http://", "https://"] as [StaticString] {
-            guard ASCII.beginsIgnoringCase(origin, with: scheme) else { continue }
-            if ASCII.equalsIgnoringCase(origin.extracting(droppingFirst: scheme.utf8CodeUnitCount), host) { return true }
-        }
-        return false
+        let scheme: StaticString = ASCII.beginsIgnoringCase(origin, with: "https") ? "https://" : "http://"
+        let authority: Span<UInt8> = origin.extracting(droppingFirst: scheme.utf8CodeUnitCount)
+        return ASCII.beginsIgnoringCase(origin, with: scheme) && ASCII.equalsIgnoringCase(authority, host)
     }
 }

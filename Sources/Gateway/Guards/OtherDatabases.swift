@@ -22,7 +22,6 @@ enum OtherDatabases {
         }
         var reader = ReplyReader()
         guard case .array? = reader.next(in: request), case .bulkString? = reader.next(in: request) else { return true }
-        guard case .bulkString(let second)? = reader.next(in: request) else { return AdministrativeCommand.isNamed(word, Span()) }
-        return AdministrativeCommand.isNamed(word, request.extracting(second))
+        return AdministrativeCommand.isNamed(word, request.extracting(reader.nextBulkString(in: request) ?? 0..<0))
     }
 }

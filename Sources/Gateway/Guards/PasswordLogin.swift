@@ -4,7 +4,6 @@ import Bytes
 /// The gateway's own password can be shown in several ways: with or without the user `default`, with a final line break, or as a token.
 /// A rule that names one of them must hold for all, or another spelling would lift its denials.
 enum PasswordLogin {
-    /// Returns the logins of `access` that have one of the gateway's passwords.
     static func named(in access: CommandAccess, _ credentials: Credentials?) -> [BasicCredentials] {
         guard let credentials else { return [] }
         return access.rules.compactMap { $0.login.flatMap { BasicCredentials(pair: $0.revealedBytes) } }

@@ -4,6 +4,8 @@ import RESP
 /// Commands that are useless in a request of their own, or that would disturb the order of replies on a shared upstream
 /// connection.
 enum WithheldCommand {
+    private static let leaving: [StaticString] = ["QUIT", "RESET", "HELLO", "SUBSCRIBE", "PSUBSCRIBE"]
+
     /// Returns why the command `name` is not available; nil if it is. `firstArgument` matters for commands with subcommands.
     static func answer(_ name: Span<UInt8>, firstArgument: Span<UInt8>) -> GatewayAnswer? {
         func isNamed(_ word: StaticString) -> Bool { ASCII.equalsIgnoringCase(name, word) }
@@ -35,15 +37,7 @@ enum WithheldCommand {
 
     /// Returns whether the command `name` runs at once within a transaction or ends it. The commands after it would then run
     /// outside the transaction, and after RESET even as another user.
-    static func leavesTransaction(_ name: Span<UInt8>) -> Bool {
-        switch name.count {
-        case 4: ASCII.equalsIgnoringCase(name, "QUIT")
-        case 5: ASCII.equalsIgnoringCase(name, "RESET") || ASCII.equalsIgnoringCase(name, "HELLO")
-        case 9: ASCII.equalsIgnoringCase(name, "SUBSCRIBE")
-        case 10: ASCII.equalsIgnoringCase(name, "PSUBSCRIBE")
-        default: false
-        }
-    }
+    static func leavesTransaction(_ name: Span<UInt8>) -> Bool { leaving.contains { ASCII.equalsIgnoringCase(name, $0) } }
 
     static let notInTransaction = GatewayAnswer(status: 403, message: "this command cannot stand in a transaction")
 
@@ -62,15 +56,6 @@ enum WithheldCommand {
 
     /// Returns whether a HELLO has the option `AUTH` after its version, reading words up to a zero byte as Redis does.
     private static func hasLoginOption(_ request: Span<UInt8>) -> Bool {
-        var reader = ReplyReader()
-        guard case .array(let count)? = reader.next(in: request) else { return false }
-        for index in 0..<count {
-            guard case .bulkString(let range)? = reader.next(in: request) else { return false }
-            let word = request.extracting(range)
-            if index >= 2, ASCII.equalsIgnoringCase(word.extracting(0..<(ByteSearch.firstIndex(of: 0, in: word) ?? word.count)), "AUTH") {
-                return true
-            }
-        }
-        return false
+        RequestArguments.all(of: request).dropFirst(2).contains { CommandWord.equals($0, "AUTH") }
     }
 }

@@ -1,4 +1,5 @@
 import Bytes
+import RESP
 import Rendering
 
 /// Parses the part of a request that spells a command, in Webdis's grammar: `[/database]/COMMAND/arg0/…/argN[.ext]`.
@@ -63,9 +64,7 @@ enum CommandPath {
                 guard let base = buffer.baseAddress else { return }
                 let start = UnsafeMutableRawPointer(base + written)
                 var writer = RawWriter(start)
-                writer.write(UInt8(ascii: "*"))
-                writer.write(decimal: count)
-                writer.writeLineEnd()
+                writer.writeLengthLine(UInt8(ascii: "*"), count)
                 command.name = writeBulk(path.extracting(name), from: start, by: &writer)
                 var index = name.upperBound
                 while index < end {
@@ -118,9 +117,7 @@ enum CommandPath {
     /// Writes the head of a bulk string of `count` bytes. Returns the range that they will occupy, relative to `start`.
     @inline(__always)
     private static func beginBulk(_ count: Int, from start: UnsafeMutableRawPointer, by writer: inout RawWriter) -> Range<Int> {
-        writer.write(UInt8(ascii: "$"))
-        writer.write(decimal: count)
-        writer.writeLineEnd()
+        writer.writeLengthLine(UInt8(ascii: "$"), count)
         let place = UnsafeRawPointer(writer.next) - UnsafeRawPointer(start)
         return place..<(place + count)
     }
@@ -134,7 +131,6 @@ enum CommandPath {
         var slashes = 0
         var firstEnd: Int
         var lastStart: Int
-        /// The last dot in the last segment.
         var lastDot: Int?
         /// Whether anything may have to be decoded.
         var hasEscapes = false

@@ -30,10 +30,7 @@ enum CommandWords {
 
     /// Returns whether a name contains no blanks or control characters, so that nothing can end the word early. If it has letters
     /// outside ASCII, Redis does not know the command, and Webdis's clients receive Redis's error for it.
-    private static func isForeignName(_ name: Span<UInt8>) -> Bool {
-        for index in 0..<name.count where name[index] <= ASCII.space || name[index] == 0x7F { return false }
-        return true
-    }
+    private static func isForeignName(_ name: Span<UInt8>) -> Bool { name.indices.allSatisfy { name[$0] > ASCII.space && name[$0] != 0x7F } }
 
     /// Checks the options from the argument `first` on. `valueCount` returns how many values follow an option.
     @inline(never) private static func areOptionsReadable(_ request: Span<UInt8>, from first: Int, _ valueCount: (Span<UInt8>) -> Int?) -> Bool {

@@ -12,12 +12,7 @@ struct QueryOptions {
     private(set) var hasExpiry: Bool = false
 
     init(_ query: Span<UInt8>) {
-        var start: Int = 0
-        while start < query.count {
-            let end: Int = ByteSearch.firstIndex(of: UInt8(ascii: "&"), in: query, from: start) ?? query.count
-            take(query.extracting(start..<end))
-            start = end + 1
-        }
+        query.forEachPart(separatedBy: UInt8(ascii: "&")) { take($0) }
     }
 
     static func isOption(_ name: Span<UInt8>) -> Bool {

@@ -12,7 +12,6 @@ struct QueryParameters {
     /// `encoding=base64`
     private(set) var isBase64 = false
 
-    /// Parses `bytes[query]`.
     init(_ query: Range<Int>, in bytes: Span<UInt8>) {
         var start = query.lowerBound
         while start < query.upperBound {

@@ -10,15 +10,11 @@ enum QueryText {
         var written: [UInt8] = []
         for index in 0..<text.count {
             let byte = text[index]
+            let followsEncodedSemicolon: Bool = ASCII.equalsIgnoringCase(written.span.extracting(last: 3), "%3B")
             let mayBeSpace =
-                byte == UInt8(ascii: "+") && (written.last == UInt8(ascii: ";") || written.last == ASCII.space || endsWithSemicolon(written))
+                byte == UInt8(ascii: "+") && (written.last == UInt8(ascii: ";") || written.last == ASCII.space || followsEncodedSemicolon)
             written.append(mayBeSpace ? ASCII.space : byte)
         }
         return PercentDecoding.bytes(of: written.span).map { $0 < 0x80 ? $0 : UInt8(ascii: "_") }
-    }
-
-    /// Returns whether the text ends with an encoded semicolon.
-    private static func endsWithSemicolon(_ text: [UInt8]) -> Bool {
-        text.count >= 3 && ASCII.equalsIgnoringCase(text.span.extracting((text.count - 3)..<text.count), "%3B")
     }
 }

@@ -33,15 +33,10 @@ struct RequestTarget {
     /// Returns the range of the authority in a target in absolute form (RFC 9112, section 3.2.2); nil for any other form.
     @inline(never) static func authority(of target: Span<UInt8>) -> Range<Int>? {
         guard target.count > 0, target[0] != UInt8(ascii: "/") else { return nil }
-        var authority: Int
-        if target.count > 7, ASCII.equalsIgnoringCase(target.extracting(0..<7), "http://") {
-            authority = 7
-        } else if target.count > 8, ASCII.equalsIgnoringCase(target.extracting(0..<8), "https://") {
-            authority = 8
-        } else {
-            return nil
-        }
-        let authorityStart = authority
+        let scheme: StaticString = ASCII.beginsIgnoringCase(target, with: "https") ? "https://" : "http://"
+        guard ASCII.beginsIgnoringCase(target, with: scheme) else { return nil }
+        let authorityStart: Int = scheme.utf8CodeUnitCount
+        var authority: Int = authorityStart
         while authority < target.count, target[authority] != UInt8(ascii: "/"), target[authority] != UInt8(ascii: "?") { authority &+= 1 }
         return authority > authorityStart ? authorityStart..<authority : nil
     }

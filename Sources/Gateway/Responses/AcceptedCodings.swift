@@ -1,4 +1,5 @@
 import Bytes
+import HTTP1
 
 /// The codings that a client accepts, from `Accept-Encoding` (RFC 9110, section 12.5.3).
 enum AcceptedCodings {
@@ -6,16 +7,12 @@ enum AcceptedCodings {
     static func takeGzip(_ value: Span<UInt8>) -> Bool {
         var takesGzip: Bool?
         var takesOthers = false
-        var start = 0
-        while start < value.count {
-            let end = ByteSearch.firstIndex(of: UInt8(ascii: ","), in: value, from: start) ?? value.count
-            let element = value.extracting(start..<end)
+        value.forEachPart(separatedBy: UInt8(ascii: ",")) { element in
             let nameEnd = ByteSearch.firstIndex(of: UInt8(ascii: ";"), in: element) ?? element.count
-            let name = element.extracting(trimmed(0..<nameEnd, in: element))
+            let name = element.extracting(FieldSyntax.trimmed(0..<nameEnd, in: element))
             let isTaken = !isRefused(element.extracting(nameEnd..<element.count))
             if ASCII.equalsIgnoringCase(name, "gzip") || ASCII.equalsIgnoringCase(name, "x-gzip") { takesGzip = isTaken }
             if name.spells("*") { takesOthers = isTaken }
-            start = end + 1
         }
         return takesGzip ?? takesOthers
     }
@@ -25,7 +22,7 @@ enum AcceptedCodings {
         var start = 0
         while start < parameters.count {
             let end = ByteSearch.firstIndex(of: UInt8(ascii: ";"), in: parameters, from: start) ?? parameters.count
-            let parameter = parameters.extracting(trimmed(start..<end, in: parameters))
+            let parameter = parameters.extracting(FieldSyntax.trimmed(start..<end, in: parameters))
             if ASCII.beginsIgnoringCase(parameter, with: "q=") { return isZero(parameter.extracting(2..<parameter.count)) }
             start = end + 1
         }
@@ -33,17 +30,6 @@ enum AcceptedCodings {
     }
 
     private static func isZero(_ weight: Span<UInt8>) -> Bool {
-        for index in weight.indices where weight[index] != ASCII.zero && weight[index] != UInt8(ascii: ".") { return false }
-        return !weight.isEmpty
+        !weight.isEmpty && weight.indices.allSatisfy { weight[$0] == ASCII.zero || weight[$0] == UInt8(ascii: ".") }
     }
-
-    /// Returns `range` of `text` without the blanks at both ends.
-    private static func trimmed(_ range: Range<Int>, in text: Span<UInt8>) -> Range<Int> {
-        var (first, last) = (range.lowerBound, range.upperBound)
-        while first < last, isBlank(text[first]) { first += 1 }
-        while last > first, isBlank(text[last - 1]) { last -= 1 }
-        return first..<last
-    }
-
-    private static func isBlank(_ byte: UInt8) -> Bool { byte == ASCII.space || byte == 0x09 }
 }

@@ -4,7 +4,6 @@ import Bytes
 enum ByteRange: Equatable {
     /// From an offset to the offset `to`, inclusive; to the end if that is nil.
     case from(Int, to: Int?)
-    /// The last bytes of the body.
     case last(Int)
 
     /// Redis uses 64-bit offsets, but no value is nearly that long.
@@ -29,13 +28,8 @@ enum ByteRange: Equatable {
     }
 
     private static func number(_ digits: Span<UInt8>) -> Int? {
-        guard digits.count > 0, digits.count <= digitsMax else { return nil }
-        var number = 0
-        for index in 0..<digits.count {
-            guard ASCII.isDigit(digits[index]) else { return nil }
-            number = number &* 10 &+ Int(digits[index] &- ASCII.zero)
-        }
-        return number
+        guard digits.count > 0, digits.count <= digitsMax, ASCII.isDigit(digits[0]) else { return nil }
+        return Decimal.parse(digits).map { Int($0) }
     }
 
     /// The first and last offset, in GETRANGE's notation.

@@ -39,9 +39,6 @@ enum ContentFields {
         if byte < 0x20 || byte == 0x7F { return output.append(UInt8(ascii: "_")) }
         let isPlain = ASCII.isDigit(byte) || (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(ASCII.lowercased(byte)) || "-._~".utf8.contains(byte)
         guard !isPlain else { return output.append(byte) }
-        let digits = Array("0123456789ABCDEF".utf8)
-        output.append(UInt8(ascii: "%"))
-        output.append(digits[Int(byte >> 4)])
-        output.append(digits[Int(byte & 15)])
+        output.append(utf8: "%" + String(hexadecimal: byte, digits: 2).uppercased())
     }
 }

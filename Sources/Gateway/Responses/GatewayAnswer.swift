@@ -14,8 +14,6 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     /// A body other than an error.
     private let content: (type: StaticString, body: StaticString)?
 
-    public init(status: Int, message: StaticString) { self.init(status: status, message: message, fields: "") }
-
     /// Creates the response to an invalid HTTP request. The connection must be closed afterwards.
     public init(_ problem: HTTPProblem) { self.init(status: problem.status, message: problem.message) }
 
@@ -24,8 +22,8 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     /// Whether Webdis would not have refused, so that its dialect has the message too.
     private let isOurs: Bool
 
-    private init(
-        status: Int, message: StaticString, fields: StaticString, isPreflight: Bool = false, isOurs: Bool = false,
+    public init(
+        status: Int, message: StaticString, fields: StaticString = "", isPreflight: Bool = false, isOurs: Bool = false,
         content: (type: StaticString, body: StaticString)? = nil
     ) {
         self.isPreflight = isPreflight
@@ -105,7 +103,7 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     public static let options = GatewayAnswer(status: 200, message: "", fields: "Content-Type: text/html\r\n", isPreflight: true)
     /// 200: the policy that Flash requests before it connects to another server. Webdis allows everyone.
     public static let crossDomainPolicy = GatewayAnswer(
-        status: 200, message: "", fields: "",
+        status: 200, message: "",
         content: (
             "application/xml",
             """
@@ -152,15 +150,12 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     static let wrongLogin = GatewayAnswer(
         status: 401, message: "the user name or the password is wrong; unless a user is configured, send the password as in curl -u :PASSWORD",
         fields: unauthorized.fields)
-    /// 401: the password in a request for a token is wrong.
     static let wrongPassword = GatewayAnswer(status: 401, message: "WRONGPASS wrong password, or this user has no token here")
     /// 400, as from Upstash: the token is read-only.
     static let readOnlyToken = GatewayAnswer(status: 400, message: "NOPERM this token may only run commands that change nothing")
-    /// 405: the method does not run commands.
     public static let methodNotAllowed = GatewayAnswer(
         status: 405, message: "commands are run with GET, HEAD, POST and PUT", fields: "Allow: GET, HEAD, POST, PUT, OPTIONS\r\n")
     public static let unknownMethod = GatewayAnswer(status: 501, message: "this method is not known here")
-    /// 405: GET may only read.
     public static let readOnlyMethod = GatewayAnswer(
         status: 405, message: "this command may change something and needs POST or PUT", fields: "Allow: POST, PUT\r\n")
     /// 401: the credentials are missing.
@@ -178,14 +173,14 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
             a proxy has passed this request on, and the client's address is not known; add the proxy to http.trusted_proxies and let it write \
             the header of http.forwarded_header, or add http.trusted_proxies to client.accepted_gaps
             """,
-        fields: "", isOurs: true)
+        isOurs: true)
     static let clientIsUnnamed = GatewayAnswer(
         status: 403,
         message: """
             a trusted proxy has named no client, and is not in http.forwarded_allow itself; let it write the header of http.forwarded_header, \
             or add http.trusted_proxies to client.accepted_gaps
             """,
-        fields: "", isOurs: true)
+        isOurs: true)
     /// 403: see ``StrangerCheck``.
     static let forwardedWithoutLogin = GatewayAnswer(
         status: 403,
@@ -193,7 +188,7 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
             a proxy has passed this request on, and no login or allowlist keeps its clients out; set http.password, or add http.password to \
             client.accepted_gaps if the proxy asks for a login itself
             """,
-        fields: "", isOurs: true)
+        isOurs: true)
     /// 405: see ``RequestHead/hidesPage``.
     static let writeOfUnknownPage = GatewayAnswer(
         status: 405, message: "this browser does not say which page has sent the request, so GET may only read; use POST or PUT",
@@ -204,19 +199,18 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
             the ending of this path names a content type, and would not be written. If it belongs to the key or the value, write its dot as \
             %2E, as in /SET/app%2Ecss. If not, drop it, as in /SET/app, and choose the content type of the answer with ?type=
             """,
-        fields: "", isOurs: true)
+        isOurs: true)
     /// 400, as from Upstash: JavaScript writes `undefined` so.
     static let nullArgument = GatewayAnswer(status: 400, message: "ERR null args are not supported; send the text null in quotes if it is meant")
     /// 400: see ``QueryOptions``.
     static let strayExpiry = GatewayAnswer(
-        status: 400, message: "an expiry in the query works only for SET and GETEX in the path; make it a part of the command", fields: "",
-        isOurs: true)
+        status: 400, message: "an expiry in the query works only for SET and GETEX in the path; make it a part of the command", isOurs: true)
     /// 400: see ``QueryOptions``.
     static let strayCondition = GatewayAnswer(
         status: 400, message: "NX and XX in the query work only for SET in the path; make them a part of the command, which was not run")
     static let optionInPlaceOfValue = GatewayAnswer(
         status: 400, message: "the request has options and no value, so it was not run; to store an empty value, use PUT with an empty body",
-        fields: "", isOurs: true)
+        isOurs: true)
     /// 400 and 412: see ``Preconditions``.
     static let conditionOfWrite = GatewayAnswer(
         status: 400,
@@ -236,14 +230,14 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
         fields: "Allow: POST, PUT\r\n")
     /// 403: see ``ScriptCommand``.
     static let scriptBeyondRules = GatewayAnswer(
-        status: 403, message: "scripts are refused, because they could run a command that the rules deny; see http.acl", fields: "", isOurs: true)
+        status: 403, message: "scripts are refused, because they could run a command that the rules deny; see http.acl", isOurs: true)
     /// 404: see ``BrowserFile``.
     static let noFile = GatewayAnswer(status: 404, message: "there is no such file here")
     /// 404: see ``BasePath``.
     static let notBelowBasePath = GatewayAnswer(status: 404, message: "everything here is below http.base_path")
     /// 200 and 503: see ``HealthQuestion``.
-    public static let alive = GatewayAnswer(status: 200, message: "", fields: "", content: ("text/plain; charset=utf-8", "ok\n"))
-    public static let ready = GatewayAnswer(status: 200, message: "", fields: "", content: ("text/plain; charset=utf-8", "ready\n"))
+    public static let alive = GatewayAnswer(status: 200, message: "", content: ("text/plain; charset=utf-8", "ok\n"))
+    public static let ready = GatewayAnswer(status: 200, message: "", content: ("text/plain; charset=utf-8", "ready\n"))
     public static let notReady = GatewayAnswer(
         status: 503, message: "", fields: "Retry-After: 1\r\n", content: ("text/plain; charset=utf-8", "no master at the moment\n"))
     public static let documentsUnknown = GatewayAnswer(
@@ -251,11 +245,8 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     /// 415: the request body is compressed (RFC 9110, section 15.5.16).
     static let bodyIsEncoded = GatewayAnswer(
         status: 415, message: "a request's body is taken as it is, without Content-Encoding", fields: "Accept-Encoding: identity\r\n")
-    /// 408: the request did not arrive in time.
     public static let requestTimeout = GatewayAnswer(status: 408, message: "the request took too long to arrive")
-    /// 413: the names of a client's channels take too much memory.
     public static let tooManyTopics = GatewayAnswer(status: 413, message: "the names of channels take more than failover.client_memory allows")
-    /// 502: the reply from Redis cannot be shown in the requested format.
     public static let unrenderable = GatewayAnswer(status: 502, message: "the reply cannot be shown in this format")
     /// 503: nothing was sent to Redis, so the request may be repeated.
     public static let masterUnavailable = GatewayAnswer(
@@ -299,7 +290,6 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
 
         """
 
-    /// Appends the complete response.
     public func append(_ framing: ResponseFraming, _ rules: GatewayRules, to output: inout [UInt8]) {
         let status = rules.isWebdis ? webdisStatus : self.status
         rules.fields.appendStart(status, framing, to: &output)

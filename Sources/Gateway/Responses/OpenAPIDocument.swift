@@ -1,6 +1,5 @@
 /// The gateway's description in OpenAPI 3.1 (https://spec.openapis.org/oas/v3.1.0), as served on the admin port.
 public enum OpenAPIDocument {
-    /// The JSON document.
     public static let text = """
         {
           "openapi": "3.1.0",

@@ -26,7 +26,6 @@ public final class ReplyPreface: Equatable {
         self.key = key
     }
 
-    /// The query as a request.
     var request: [UInt8] {
         let name: String =
             switch question {

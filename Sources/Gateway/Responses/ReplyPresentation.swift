@@ -47,7 +47,6 @@ public struct ReplyPresentation: Equatable {
     /// What the client has written over other connections, as it was told (`Upstash-Sync-Token`); nil if it does not say.
     public var syncToken: [UInt8]? { options?.values.syncToken }
 
-    /// Whether the response is in Upstash's dialect.
     public var isUpstash: Bool { options?.values.upstash != nil }
 
     /// Returns this presentation for a command that only reads, or one that may write.
@@ -98,7 +97,6 @@ public struct ReplyPresentation: Equatable {
     /// Whether the command is a preface, whose reply is not sent to the client.
     public var isPreface: Bool { options?.values.isPreface ?? false }
 
-    /// Stores the reply to the preface.
     public func takePreface(_ reply: Span<UInt8>) { options?.values.preface?.take(reply) }
 
     mutating func setOption<Value>(_ path: WritableKeyPath<PresentationOptions.Values, Value>, _ value: Value) {
@@ -120,7 +118,6 @@ public final class PresentationOptions: Equatable {
         /// `?jsonp=` or `?callback=`: the function that receives the JSON. Validated; may be empty.
         public var callback: [UInt8]?
         public var ifNoneMatch: [UInt8]?
-        /// The values of `If-Match`.
         var ifMatch: [UInt8]?
         var page: StoredPage = .none
         /// `?encoding=base64`: strings are sent in base64, so that no byte is lost in JSON.

@@ -27,7 +27,6 @@ struct ResponseFields: Sendable {
 
         """
 
-    /// What a cache may do with a response.
     enum Caching: Sendable {
         /// Store nothing: for commands that write, and for anything that is not a reply.
         case nothing

@@ -29,7 +29,6 @@ public struct ResponseFraming: Equatable, Sendable {
     /// The framing for a request that could not be parsed: HTTP/1.1, and the connection closes.
     public init() {}
 
-    /// The framing for the request with this head.
     @inline(always) init(_ head: borrowing RequestHead, in bytes: Span<UInt8>, _ rules: borrowing GatewayRules) {
         version = head.version
         keepAlive = head.keepAlive

@@ -15,9 +15,7 @@ struct ResponseHeadTemplate: Sendable {
         (framing.version, framing.keepAlive) = (version, version == .http11)
         fields.appendStart(200, framing, isRead ? .whenAsked : .nothing, varies: format.isCompressible, to: &bytes)
         agePlace = bytes.count
-        bytes.append("Content-Type: " as StaticString)
-        bytes.append(format.contentType(isWebdis: fields.isWebdis))
-        bytes.append("\r\n" as StaticString)
+        ResponseHead.appendField("Content-Type", format.contentType(isWebdis: fields.isWebdis), to: &bytes)
         let start = bytes.count
         if hasTag { bytes.append("ETag: \"00000000000000000000000000000000\"\r\n" as StaticString) }
         tagField = start..<bytes.count

@@ -31,7 +31,6 @@ struct EntryCount: Equatable {
         value = max(1, min(limit, fitting, entryCount * Self.growthMax))
     }
 
-    /// Returns whether a reply of which `byteCount` bytes have arrived is given up.
     mutating func givesUpReply(atBytes byteCount: Int) -> Bool {
         let canAskForLess: Bool = value > 1 || streamCount > 1 && turn == nil
         guard canAskForLess, byteCount > Self.replyBytesMax else { return false }

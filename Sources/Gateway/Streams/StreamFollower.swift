@@ -83,8 +83,7 @@ public struct StreamFollower: Equatable {
     static func takesEvents(_ head: RequestHead, in bytes: Span<UInt8>) -> Bool {
         guard let value = head.accept else { return false }
         let list = bytes.extracting(value)
-        for start in 0..<list.count where ASCII.beginsIgnoringCase(list.extracting(droppingFirst: start), with: "text/event-stream") { return true }
-        return false
+        return list.indices.contains { ASCII.beginsIgnoringCase(list.extracting(droppingFirst: $0), with: "text/event-stream") }
     }
 
     private static let end = [UInt8(ascii: "$")]
@@ -122,9 +121,7 @@ public struct StreamFollower: Equatable {
     /// Appends an initial line with the id from which the client can resume, before any entry arrives.
     public func appendEventID(to output: inout [UInt8]) {
         guard let eventID else { return }
-        output.append("id: " as StaticString)
-        output += eventID
-        output.append("\n\n" as StaticString)
+        output += "id: ".utf8 + eventID + "\n\n".utf8
     }
 
     /// Whether the last reply has entries that are not rendered yet.

@@ -30,8 +30,8 @@ public struct WebSocketCommands: Sendable {
     private func readJSON(_ message: Span<UInt8>) -> Outcome {
         var arguments: [UInt8] = []
         do throws(JSONProblem) {
-            let read = try JSONReader.appendCommand(message, rules: rules, to: &arguments)
-            return .commands([command(arguments, read.name, read.firstArgument, read.argumentCount)])
+            _ = try JSONReader.appendCommand(message, rules: rules, to: &arguments)
+            return .commands([command(arguments)])
         } catch { return .malformed(error.reason) }
     }
 
@@ -50,52 +50,35 @@ public struct WebSocketCommands: Sendable {
             }
             guard count > 0 else {
                 // An empty array names no command; an empty name has the same effect.
-                commands.append(command(Array("*1\r\n$0\r\n\r\n".utf8), 8..<8, nil, 1))
+                commands.append(command(CommandWriter.encode("")))
                 place += reader.offset
                 continue
             }
             var arguments: [UInt8] = []
             CommandWriter.appendHead(argumentCount: count, to: &arguments)
-            var places: [Range<Int>] = []
             for _ in 0..<count {
                 switch reader.next(in: rest) {
-                case .bulkString(let range)?: places.append(append(rest.extracting(range), to: &arguments))
-                case .integer(let number)?:
-                    let digits = Array(String(number).utf8)
-                    places.append(append(digits.span, to: &arguments))
+                case .bulkString(let range)?: rest.extracting(range).withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &arguments) }
+                case .integer(let number)?: Array(String(number).utf8).withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &arguments) }
                 default: return .malformed("an argument is neither a string nor an integer, or is cut short")
                 }
             }
-            commands.append(command(arguments, places[0], places.count > 1 ? places[1] : nil, count))
+            commands.append(command(arguments))
             place += reader.offset
         }
         return .commands(commands)
     }
 
-    /// Returns the command that subscribes to `names`.
     public static func subscription(_ names: [[UInt8]], isPattern: Bool, database: Int) -> GatewayCommand {
         let written: [UInt8] = CommandWriter.encode([Array((isPattern ? "PSUBSCRIBE" : "SUBSCRIBE").utf8)] + names)
         return GatewayCommand(again: written, database: database, ReplyPresentation())
     }
 
-    /// Appends a bulk string. Returns the range of its bytes.
-    private func append(_ argument: Span<UInt8>, to output: inout [UInt8]) -> Range<Int> {
-        argument.withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &output) }
-        let end = output.count - 2
-        return (end - argument.count)..<end
-    }
-
-    private func command(_ arguments: [UInt8], _ name: Range<Int>, _ first: Range<Int>?, _ count: Int) -> GatewayCommand {
-        var command = GatewayCommand()
-        command.arguments = arguments
-        command.name = name
-        command.firstArgument = first
-        command.argumentCount = count
-        command.database = database
-        command.presentation.setName(arguments.span.extracting(name))
+    private func command(_ arguments: [UInt8]) -> GatewayCommand {
+        var command = GatewayCommand(again: arguments, database: database, ReplyPresentation())
+        command.presentation.setName(arguments.span.extracting(command.name))
         command.presentation.format = isRaw ? .raw : .json
         command.presentation.framing.keepAlive = true
-        command.holdIfLarge()
         return command
     }
 }

@@ -16,7 +16,6 @@ public struct WebSocketStart: Sendable {
 
     public let dialect: Dialect
     public let client: GatewayClient
-    /// The complete response.
     public let response: [UInt8]
 
     /// Returns the plan for a request that names `websocket` in `Upgrade`; nil for any other.

@@ -84,7 +84,6 @@ public final class BatchAnswer: Equatable {
 
     private var isFull: Bool { !isTransaction && sentBytes + body.count > bytesMax }
 
-    /// Whether it answers a transaction that the server has run.
     public var hasRunTransaction: Bool { isTransaction && remaining == 0 && status == 200 }
 
     /// Adds the next reply; of a transaction, one or more. Returns true if that was the last one.

@@ -19,7 +19,6 @@ public final class GatewayBatch {
     private let ends: [Int]
     /// The reasons for commands that are not run, by their position.
     private let refusals: [Int: GatewayAnswer]
-    /// The database of all its commands.
     public let database: Int
     private let shown: ReplyPresentation
     private let sender: CommandSender

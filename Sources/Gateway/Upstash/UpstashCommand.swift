@@ -72,7 +72,7 @@ public enum UpstashCommand {
         guard case .array? = reader.next(in: request), case .bulkString? = reader.next(in: request),
             case .bulkString(let script)? = reader.next(in: request)
         else { return false }
-        return script.count == scanScriptBytes.count && request.extracting(script).isEqual(to: scanScriptBytes.span)
+        return request.extracting(script).isEqual(to: scanScriptBytes.span)
     }
 
     private static let scanScriptBytes = Array(scanScript.utf8)

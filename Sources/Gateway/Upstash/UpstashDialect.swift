@@ -55,17 +55,13 @@ struct UpstashDialect {
     private static func form(_ head: RequestHead, path: Span<UInt8>, body: Span<UInt8>, _ bytes: Span<UInt8>, hasToken: Bool, _ rules: GatewayRules)
         -> Form?
     {
-        guard head.method == .post, let form = formOfJSON(head, path: path, body: body, bytes, hasToken: hasToken, rules) else {
-            return hasToken ? .path : nil
-        }
+        guard head.method == .post, let form = formOfJSON(head, path: path, body: body, bytes, rules) else { return hasToken ? .path : nil }
         // Without a token, the body may also be a command that is written like a path.
         return hasToken || form != .command || firstByte(body) == UInt8(ascii: "[") || !PostedCommand.isSpelled(by: body) ? form : nil
     }
 
     /// Errors of these requests are in this dialect too.
-    private static func formOfJSON(
-        _ head: RequestHead, path: Span<UInt8>, body: Span<UInt8>, _ bytes: Span<UInt8>, hasToken: Bool, _ rules: GatewayRules
-    ) -> Form? {
+    private static func formOfJSON(_ head: RequestHead, path: Span<UInt8>, body: Span<UInt8>, _ bytes: Span<UInt8>, _ rules: GatewayRules) -> Form? {
         if let form = formOfBatch(path) { return form }
         guard BasePath.isRoot(path, rules) else { return nil }
         return isJSON(head, bytes) || firstByte(body) == UInt8(ascii: "[") ? .command : nil
@@ -202,7 +198,8 @@ struct UpstashDialect {
         -> GatewayPlan
     {
         var arguments: [[UInt8]] = []
-        forEachPart(path, from: path.count > 0 && path[0] == UInt8(ascii: "/") ? 1 : 0, UInt8(ascii: "/")) { arguments.append(Self.decoded($0)) }
+        let segments: Span<UInt8> = path.extracting(droppingFirst: path.begins(with: "/") ? 1 : 0)
+        segments.forEachPart(separatedBy: UInt8(ascii: "/")) { arguments.append(PercentDecoding.bytes(of: $0)) }
         guard arguments.first?.isEmpty == false else {
             return refuse(GatewayAnswer(status: 400, message: "the request names no command; try /SET/hello/world, then /GET/hello"))
         }
@@ -219,12 +216,12 @@ struct UpstashDialect {
         let countBeforeQuery: Int = arguments.count
         let second: [UInt8] = arguments.count > 1 ? arguments[1] : []
         let asksForFile: Bool = FileParameters.areIn(query, ofCommand: name.span, second.span, argumentCount: countBeforeQuery)
-        forEachPart(query, from: 0, UInt8(ascii: "&")) { part in
+        query.forEachPart(separatedBy: UInt8(ascii: "&")) { part in
             guard !asksForFile || !FileParameters.include(part) else { return }
             guard part.count > 0, !part.begins(with: "_token="), !part.spells("encoding=base64") else { return }
             let equals = ByteSearch.firstIndex(of: UInt8(ascii: "="), in: part) ?? part.count
-            arguments.append(Self.decoded(part.extracting(0..<equals)))
-            if equals < part.count, equals + 1 < part.count { arguments.append(Self.decoded(part.extracting((equals + 1)..<part.count))) }
+            arguments.append(PercentDecoding.bytes(of: part.extracting(0..<equals)))
+            if equals + 1 < part.count { arguments.append(PercentDecoding.bytes(of: part.extracting(droppingFirst: equals + 1))) }
         }
         // The query may bring the key and the value too.
         let countBeforeOptions: Int = countBeforeQuery + arguments[countBeforeQuery...].prefix { !QueryOptions.isOption($0.span) }.count
@@ -248,18 +245,6 @@ struct UpstashDialect {
             command.presentation.format = .binary
         }
         return plan
-    }
-
-    private static func decoded(_ text: Span<UInt8>) -> [UInt8] { PercentDecoding.bytes(of: text) }
-
-    private func forEachPart(_ text: Span<UInt8>, from start: Int, _ separator: UInt8, _ body: (Span<UInt8>) -> Void) {
-        var start = start
-        guard start < text.count else { return }
-        while start <= text.count {
-            let end = ByteSearch.firstIndex(of: separator, in: text, from: start) ?? text.count
-            body(text.extracting(start..<end))
-            start = end + 1
-        }
     }
 
     // MARK: Batches

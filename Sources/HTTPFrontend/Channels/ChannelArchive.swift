@@ -91,7 +91,6 @@ final class ChannelArchive: ChannelListener {
         history = Self.newHistory(context.settings.http.gateway)
     }
 
-    /// Adds a client.
     func add(_ listener: ArchiveListener) {
         guard clients[listener.key] == nil, let events = listener.events.take() else { return }
         let client = Client(listener, events)
@@ -185,9 +184,7 @@ final class ChannelArchive: ChannelListener {
         forgetFormerServers()
         var ids: [[UInt8]] = []
         for index in 0..<messages.count {
-            var copy: [UInt8] = []
-            messages.withMessage(index) { copy.append($0) }
-            ids.append(eventID(history.note(copy, on: messages.topic)))
+            messages.withMessage(index) { ids.append(eventID(history.note([UInt8]($0), on: messages.topic))) }
         }
         guard let last = ids.last else { return }
         var renderings: [(events: EventStream, bytes: [UInt8])] = []

@@ -12,7 +12,6 @@ package final class ChannelArchives {
         let identity: Int
     }
 
-    /// Reaches the archives of the first loop.
     package var onFirstLoop: Post?
     private unowned let http: HTTPLoopState
     private var archives: [Key: ChannelArchive] = [:]

@@ -5,13 +5,11 @@ import Upstream
 
 /// A subscriber to channels of a ``ChannelHub``.
 protocol ChannelListener: AnyObject {
-    /// The subscription to a topic is confirmed.
     func subscribed(to topic: ChannelTopic)
     /// Redis refused a subscription to this user; with its error reply.
     func refusedSubscription(to topic: ChannelTopic, _ error: [UInt8])
     /// No master has taken a subscription.
     func subscriptionFailed(to topic: ChannelTopic, _ failure: RequestFailure)
-    /// Messages were published.
     func published(_ messages: MessageRun, by hub: ChannelHub)
     /// All subscriptions of the listener are over, because it may have missed messages.
     func subscriptionsLost()

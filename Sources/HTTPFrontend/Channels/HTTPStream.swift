@@ -19,7 +19,6 @@ final class HTTPStream: ChannelListener {
         case entries(EntryFeed)
     }
 
-    /// The command that requested it.
     let command: GatewayCommand
     /// Keeps the stream until it calls ``end()``.
     private let connection: HTTPConnection

@@ -149,7 +149,6 @@ final class WebSocketSession {
 
     // MARK: Output
 
-    /// Sends the frame that `write` appends.
     func send(_ write: (inout [UInt8]) -> Void) {
         var frame: [UInt8] = []
         write(&frame)
