@@ -138,12 +138,7 @@ public struct UpstreamSession: ~Copyable {
     private var hasPassed = false
     private var replies = ReplyStream(bytesMax: 1 << 20)
     private var awaited: [Awaited] = []
-    private var protocolVersion = 2
-    private var takesUndisclosedRole = false
-    private var mustBeServed = false
-    private var mustBeRefused = false
-    private var mustBeInCluster = false
-    private var waitsForData = false
+    private var handshake = UpstreamHandshake()
     private var showsClientLast = false
     private var lastLogin: UpstreamHandshake.Client?
     private var keepsFacts = false
@@ -156,51 +151,36 @@ public struct UpstreamSession: ~Copyable {
     /// Returns the first requests on the link.
     public mutating func opened(_ handshake: UpstreamHandshake) -> [UInt8] {
         var output: [UInt8] = []
-        takesUndisclosedRole = handshake.takesUndisclosedRole
-        mustBeServed = handshake.mustBeServed
-        mustBeRefused = handshake.mustBeRefused
-        mustBeInCluster = handshake.mustBeInCluster
+        self.handshake = handshake
         let showsClientFirst = handshake.client != nil && handshake.clientComesFirst && handshake.introducer == nil
         showsClientLast = handshake.client != nil && !showsClientFirst
-        protocolVersion = handshake.protocolVersion
         if let password = handshake.password { authenticate(handshake.user, password, &output) }
         if let introducer = handshake.introducer { authenticate(introducer.user, introducer.password, &output) }
         if let client = handshake.client, showsClientFirst { authenticate(client.user, client.password, &output) }
         keepsFacts = handshake.protocolVersion == 3 || handshake.asksForFacts
         if keepsFacts || handshake.greets {
-            CommandWriter.append("HELLO", String(handshake.protocolVersion), to: &output)
-            awaited.append(.greeting(isNeeded: handshake.protocolVersion == 3))
+            output += request("HELLO", String(handshake.protocolVersion), awaiting: .greeting(isNeeded: handshake.protocolVersion == 3))
         } else if handshake.asksForID {
-            CommandWriter.append("CLIENT", "ID", to: &output)
-            awaited.append(.identity)
+            output += request("CLIENT", "ID", awaiting: .identity)
         }
-        if handshake.database != 0 {
-            CommandWriter.append("SELECT", String(handshake.database), to: &output)
-            awaited.append(.database)
-        }
+        if handshake.database != 0 { output += request("SELECT", String(handshake.database), awaiting: .database) }
         if !handshake.clientName.isEmpty {
             CommandWriter.append([Array("CLIENT".utf8), Array("SETNAME".utf8), handshake.clientName], to: &output)
             awaited.append(.ignored)
         }
-        if handshake.isForReplica {
-            CommandWriter.append("READONLY", to: &output)
-            awaited.append(.ignored)
-        }
-        waitsForData = handshake.waitsForData
+        if handshake.isForReplica { output += request("READONLY", awaiting: .ignored) }
         // While loading its data, the server answers ROLE, but not PING.
-        if handshake.verifiesRole, waitsForData {
-            CommandWriter.append("PING", to: &output)
-            awaited.append(.data)
-        }
-        if handshake.asksForStream, !handshake.verifiesRole {
-            CommandWriter.append("ROLE", to: &output)
-            awaited.append(.stream)
-        }
-        CommandWriter.append(handshake.verifiesRole ? "ROLE" : "PING", to: &output)
-        awaited.append(handshake.verifiesRole ? .role : .sign)
+        if handshake.verifiesRole, handshake.waitsForData { output += request("PING", awaiting: .data) }
+        if handshake.asksForStream, !handshake.verifiesRole { output += request("ROLE", awaiting: .stream) }
+        output += handshake.verifiesRole ? request("ROLE", awaiting: .role) : request("PING", awaiting: .sign)
         // Last, because the client's user may not be permitted to run the rest.
         if showsClientLast { lastLogin = handshake.client }
         return output
+    }
+
+    private mutating func request(_ words: String..., awaiting reply: Awaited) -> [UInt8] {
+        awaited.append(reply)
+        return CommandWriter.encode(words.map { Array($0.utf8) })
     }
 
     /// Returns the outcome once all else is answered. Only then is the client's AUTH sent: from 7.2 on, a server that has replies to send
@@ -226,7 +206,7 @@ public struct UpstreamSession: ~Copyable {
                 if case .error(let text) = reply {
                     if text.hasPrefix("NOAUTH") {
                         demandsPassword = true
-                        if mustBeServed { return .failed(.authentication(text)) }
+                        if handshake.mustBeServed { return .failed(.authentication(text)) }
                         if showsClientLast { return .failed(.passwordMustComeFirst) }
                     }
                     // Sent without a request, before the server closes the connection.
@@ -243,12 +223,8 @@ public struct UpstreamSession: ~Copyable {
         return .settling
     }
 
-    /// Returns the value of `id` in a reply to HELLO.
     private static func id(in facts: ReplyValue) -> Int? {
-        guard let elements = facts.elements, let place = elements.firstIndex(where: { $0.text == "id" }), place + 1 < elements.count,
-            case .integer(let id) = elements[place + 1]
-        else { return nil }
-        return Int(exactly: id)
+        if case .integer(let id) = facts["id"] { Int(exactly: id) } else { nil }
     }
 
     private static func stream(in role: ReplyValue) -> RestartSigns.Stream? {
@@ -267,26 +243,27 @@ public struct UpstreamSession: ~Copyable {
         case (.authentication, .error(let text)): return .failed(.authentication(ErrorText.withoutArguments(text)))
         case (.database, .error(let text)), (.greeting(isNeeded: true), .error(let text)): return .failed(.refused(text))
         case (.greeting, .map), (.greeting, .array):
-            if mustBeInCluster, let mode = reply.fields?["mode"], mode != "cluster" { return .failed(.notMaster("HELLO names the mode \(mode)")) }
+            if handshake.mustBeInCluster, let mode = reply.fields?["mode"], mode != "cluster" {
+                return .failed(.notMaster("HELLO names the mode \(mode)"))
+            }
             if keepsFacts { facts = reply }
             (clientID, serverVersion) = (Self.id(in: reply), ServerVersion(reply))
         case (.greeting, .error(let text)) where text.hasPrefix("ERR unknown command"): serverVersion = .beforeHello
         case (.identity, .integer(let id)): clientID = Int(exactly: id)
-        case (.data, .error(let text)) where Self.isWithoutData(text), (.sign, .error(let text)) where waitsForData && Self.isWithoutData(text):
+        case (.data, .error(let text)) where Self.isWithoutData(text),
+            (.sign, .error(let text)) where handshake.waitsForData && Self.isWithoutData(text):
             return .failed(.notMaster(text))
         // Any reply is a sign of life. If the server requires AUTH, the client itself may send it.
-        case (.sign, _) where mustBeRefused && !Self.isRefusal(reply), (.role, _) where mustBeRefused && !Self.isRefusal(reply):
+        case (.sign, _) where handshake.mustBeRefused && !Self.isRefusal(reply), (.role, _) where handshake.mustBeRefused && !Self.isRefusal(reply):
             return .failed(.servedWithoutPassword)
         case (.sign, _): return .ready
         // Clients will send their own passwords. Until then, the server runs nothing but AUTH.
-        case (.role, .error(let text)) where takesUndisclosedRole && text.hasPrefix("NOAUTH"): return .ready
+        case (.role, .error(let text)) where handshake.takesUndisclosedRole && text.hasPrefix("NOAUTH"): return .ready
         // HELLO reports the role as well, to every user and even during a long script.
         case (.role, .error(let text)) where text.hasPrefix("NOPERM") || text.hasPrefix("BUSY") || text.hasPrefix("ERR unknown command"):
-            self.awaited.append(.greetedRole)
-            return .ask(CommandWriter.encode("HELLO", String(protocolVersion)))
+            return .ask(request("HELLO", String(handshake.protocolVersion), awaiting: .greetedRole))
         case (.greetedRole, .error):
-            self.awaited.append(.information)
-            return .ask(CommandWriter.encode("INFO", "replication"))
+            return .ask(request("INFO", "replication", awaiting: .information))
         case (.greetedRole, _):
             return reply.fields?["role"] == "master" ? .ready : .failed(.notMaster("HELLO names no master"))
         case (.role, .error(let text)), (.information, .error(let text)):

@@ -14,7 +14,6 @@ import Upstream
 /// Without a link, input is buffered, and reading stops once the buffer is full. After the hold time, each waiting command is
 /// answered with an error: it was not executed.
 final class RESPConnection: StreamSocketDelegate, MasterWaiter, FrontConnection, RouterClient, RetryingClient {
-    /// The result of a step.
     enum StepResult {
         case done
         /// The client's link or user has changed: ask the session again.

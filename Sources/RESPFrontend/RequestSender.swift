@@ -12,7 +12,6 @@ struct RequestSender {
     private var pool: UpstreamPool { client.pool }
     private var context: LoopContext { client.context }
 
-    /// The client with `state`, as the dispatcher sees it.
     @inline(__always) func seen(with state: borrowing SessionState) -> Dispatcher.Client {
         Dispatcher.Client(
             client.owner, identity: state.identity, database: state.database, protocolVersion: state.protocolVersion,

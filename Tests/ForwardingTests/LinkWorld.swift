@@ -1,6 +1,7 @@
 import Bytes
-import Forwarding
 import RESP
+
+@testable import Forwarding
 
 /// A client with its session, its shared link and its own link, both to a ``ModelLink``. It checks what the client does to them,
 /// and whether any of that would affect the next client.
@@ -156,7 +157,7 @@ struct LinkWorld: ~Copyable {
             start = end
             switch session.ownReplyArrived(marker: marker, edges: edges) {
             // The client has its own identity, which the model's shared link does not have, so it stays on its own link.
-            case .authenticated: session.pin?.keepForGood(isIrreplaceable: true)
+            case .authenticated: session.pin?.record.link.tie = .irreplaceable
             case .reset:
                 own = nil
                 session.forgotAll()

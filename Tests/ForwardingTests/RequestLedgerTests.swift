@@ -268,3 +268,11 @@ import Testing
         #expect(ReturnedRequest.unknown.afterRerun == .unknown)
     }
 }
+
+extension RequestLedger {
+    /// Notes the next reply, and returns its owner.
+    mutating func removeFirst() -> Owner? {
+        let owner: Owner? = next
+        return completeFirst() ? owner : nil
+    }
+}

@@ -154,7 +154,7 @@ import Testing
         #expect(read(&session, "+OK\r\n" + readOnly + ":7\r\n" + readOnly) == ["1 x1: +OK\r\n", "read only"])
         let isDisowned = session.isDisowned
         #expect(isDisowned)
-        let owes = session.expectsReply(unsentBytes: 0)
+        let owes = session.ledger.expectsReply(unsentBytes: 0)
         #expect(!owes)
         let returned = session.ended(unsentBytes: 0)
         #expect(returned.map(\.owner) == [one, two])

@@ -12,15 +12,8 @@ struct CommandSplit {
         fileprivate let step: Int
 
         var request: [UInt8] {
-            var output: [UInt8] = []
-            CommandWriter.appendHead(argumentCount: 1 + keyPlaces.count * step, to: &output)
-            whole[0].withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &output) }
-            for place in keyPlaces {
-                for index in (place * step + 1)...(place * step + step) {
-                    whole[index].withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &output) }
-                }
-            }
-            return output
+            let arguments: [[UInt8]] = keyPlaces.flatMap { (place: Int) in whole.dropFirst(1 + place * step).prefix(step) }
+            return CommandWriter.encode([whole[0]] + arguments)
         }
     }
 

@@ -38,7 +38,6 @@ struct KeyGroups: ~Copyable {
     /// The parts by their slots: a hash table with open addressing, at most half full.
     private let partsBySlot: UnsafeMutableBufferPointer<Int32>
 
-    /// Calls `body` with empty groups for up to `capacity` keys.
     @inline(always) static func withEmpty(capacity: Int, _ body: (inout KeyGroups) -> Bool) -> Bool {
         assert((1...keysMax).contains(capacity), "Cannot group that many keys")
         let tableCount: Int = 1 << (Int.bitWidth - (2 * capacity - 1).leadingZeroBitCount)
@@ -65,7 +64,6 @@ struct KeyGroups: ~Copyable {
         (ClusterMap.Node(servers[place].name), Positions(first: servers[place].first, successors: nextParts))
     }
 
-    /// The part of each key.
     var keyParts: [Int] {
         var keyParts: [Int] = Array(repeating: 0, count: keyCount)
         for index in 0..<partCount {

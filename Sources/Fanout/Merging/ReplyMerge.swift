@@ -111,31 +111,27 @@ public enum ReplyMerge: Sendable, Equatable {
     private static func streams(_ replies: [[UInt8]]) -> [UInt8] {
         let filled = replies.filter { $0.dropFirst().starts(with: Array("1\r\n".utf8)) }
         guard let first = filled.first else { return replies.first ?? internalError }
-        var output: [UInt8] = []
-        CommandWriter.appendHead(argumentCount: filled.count, to: &output)
+        var output: [UInt8] = list(filled.map { $0.dropFirst(4) })
         output[0] = first[0]
-        for reply in filled { output += reply.dropFirst(4) }
         return output
     }
 
     /// Merges arrays of the same shape, number by number.
     private static func combined(_ replies: [[UInt8]], by combine: ([Int64]) -> Int64) -> [UInt8] {
-        let lists = replies.map(elements)
-        guard let first = lists.first else { return list([]) }
-        return list(
-            first.indices.map { index in
-                guard first[index].first == UInt8(ascii: ":") else { return first[index] }
-                return number(combine(lists.compactMap { $0.indices.contains(index) ? integer(Array($0[index])) : nil }))[...]
-            })
+        byColumn(replies) { column in
+            guard column[0].first == UInt8(ascii: ":") else { return column[0] }
+            return number(combine(column.compactMap { integer(Array($0)) }))[...]
+        }
+    }
+
+    /// Returns a list as long as the first of `replies`. Each element is merged from those that the lists have at its place.
+    private static func byColumn(_ replies: [[UInt8]], _ merge: ([ArraySlice<UInt8>]) -> ArraySlice<UInt8>) -> [UInt8] {
+        let lists: [[ArraySlice<UInt8>]] = replies.map(elements)
+        return list((lists.first ?? []).indices.map { index in merge(lists.compactMap { $0.dropFirst(index).first }) })
     }
 
     private static func conjunction(_ replies: [[UInt8]]) -> [UInt8] {
-        let lists = replies.map(elements)
-        guard let first = lists.first else { return list([]) }
-        return list(
-            first.indices.map { index in
-                lists.first { $0.indices.contains(index) && !$0[index].starts(with: Array(":1".utf8)) }?[index] ?? first[index]
-            })
+        byColumn(replies) { column in column.first { !$0.starts(with: ":1".utf8) } ?? column[0] }
     }
 
     /// Returns how many entries SLOWLOG GET asks for.
@@ -152,10 +148,6 @@ public enum ReplyMerge: Sendable, Equatable {
     }
 
     private static func time(of entry: ArraySlice<UInt8>) -> Int64 {
-        var reader = ReplyReader()
-        let copy = Array(entry)
-        _ = reader.next(in: copy.span)
-        if case .integer(let time)? = reader.next(in: copy.span) { return time }
-        return 0
+        if case .integer(let time)? = ReplyValue(entry.span)?.elements?.first { time } else { 0 }
     }
 }

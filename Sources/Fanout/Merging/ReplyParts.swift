@@ -68,7 +68,6 @@ struct ReplyParts {
 
     subscript(part: Int) -> ArraySlice<UInt8> { interrupted[part].map { $0[...] } ?? bytes[places[part]] }
 
-    /// Copies of all parts.
     var all: [[UInt8]] { places.indices.map { Array(self[$0]) } }
 
     /// Returns one array that has the next element of each of these `parts` in turn. Nil unless the replies are arrays of just so many strings.
@@ -107,9 +106,7 @@ struct ReplyParts {
             return withUnsafeTemporaryAllocation(byteCount: 1024, alignment: 8) { piece in
                 guard let start = piece.baseAddress else { return false }
                 var writer = RawWriter(start)
-                writer.write(UInt8(ascii: "*"))
-                writer.write(decimal: count)
-                writer.writeLineEnd()
+                writer.writeLengthLine(UInt8(ascii: "*"), count)
                 for place in places {
                     let element = UnsafeRawBufferPointer(rebasing: all[(place.lowerBound + 4)..<place.upperBound])
                     if writer.next - start + element.count > piece.count {

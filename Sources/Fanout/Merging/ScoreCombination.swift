@@ -114,12 +114,11 @@ public struct ScoreCombination: Sendable, Equatable {
         while let token = reader.next(in: reply.span) {
             switch token {
             case .bulkString(let range), .double(let range):
-                guard let member = name else {
+                if let member = name.take() {
+                    members.append((reply[member], Scored(score: Double(String(decoding: reply[range], as: UTF8.self)) ?? 0, text: reply[range])))
+                } else {
                     name = range
-                    continue
                 }
-                name = nil
-                members.append((reply[member], Scored(score: Double(String(decoding: reply[range], as: UTF8.self)) ?? 0, text: reply[range])))
             default: continue
             }
         }

@@ -11,16 +11,16 @@ enum StatisticsMerge {
         var calls: [String: Int64] = [:]
         var steps: [String: [[(limit: Int64, count: Int64)]]] = [:]
         for case let tree? in replies.map(tree) {
-            for (name, facts) in pairs(tree) {
+            for (name, facts) in tree.pairs {
                 guard let name = name.text else { continue }
                 if calls[name] == nil { names.append(name) }
-                for (fact, value) in pairs(facts) {
+                for (fact, value) in facts.pairs {
                     // What every master gets has run once for its client.
                     if calls[name] != nil, CommandRoutes.standard.isSpread(name) { continue }
                     if case .integer(let number) = value { calls[name, default: 0] &+= number }
                     guard fact.text == "histogram_usec" else { continue }
                     steps[name, default: []].append(
-                        pairs(value).compactMap { if case (.integer(let limit), .integer(let count)) = $0 { (limit, count) } else { nil } })
+                        value.pairs.compactMap { if case (.integer(let limit), .integer(let count)) = $0 { (limit, count) } else { nil } })
                 }
             }
         }
@@ -61,7 +61,7 @@ enum StatisticsMerge {
         guard let first = values.first else { return .null }
         if case .integer = first { return .integer(values.map(number).reduce(0, &+)) }
         guard first.elements != nil else { return first }
-        let all = values.flatMap(pairs)
+        let all = values.flatMap(\.pairs)
         var byName = Dictionary(grouping: all) { $0.0.text }
         return .map(
             all.flatMap { name, value -> [ReplyValue] in
@@ -77,11 +77,6 @@ enum StatisticsMerge {
     }
 
     private static func tree(_ reply: [UInt8]) -> ReplyValue? { ReplyValue(reply.span) }
-
-    private static func pairs(_ value: ReplyValue) -> [(ReplyValue, ReplyValue)] {
-        let elements = value.elements ?? []
-        return stride(from: 0, to: elements.count - 1, by: 2).map { (elements[$0], elements[$0 + 1]) }
-    }
 
     /// Merges the replies to SLOWLOG GET, newest first. What was sent to all masters counts once.
     static func slowLog(_ replies: [[UInt8]]) -> [ArraySlice<UInt8>] {

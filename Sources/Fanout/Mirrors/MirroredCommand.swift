@@ -50,29 +50,21 @@ struct MirroredCommand {
 
     var dependsOnReply: Bool { knownEffect?.dependsOnReply == true }
 
-    private var words: [[UInt8]] {
-        let request = request
-        return RequestArguments.all(of: request.span)
-    }
+    private var words: [[UInt8]] { RequestArguments.all(of: request.span) }
 
     func isComparable(protocolVersion: Int) -> Bool {
-        let request = request
         // Modules give other values in RESP3 than the mirror gives in RESP2.
         let hasOtherValues = protocolVersion == 3 && name.contains(UInt8(ascii: "."))
         let isChanged = dependsOnReply || needsTransaction || knownEffect == .streamRead && StreamRead(words)?.blocks != false
         return !hasOtherValues && !isDivisible && !isChanged && !ReplyComparison.hasIncomparableOption(request.span)
     }
 
-    var firstKey: [UInt8]? {
-        let request = request
-        return table.keys(of: request.span)?.first.map { Array(request[$0]) }
-    }
+    var firstKey: [UInt8]? { table.keys(of: request.span)?.first.map { Array(request[$0]) } }
 
     /// Returns the mirrors of all its keys. Every mirror must have the scripts that later commands call.
     ///
     /// - Parameter neighbour: the key whose route counts if the command has none.
     func mirrors(_ routes: KeyRoutes, neighbour: [UInt8]?) -> [KeyRoutes.Mirror] {
-        let request = request
         if let onlyKey { return routes.mirrors(of: request.span.extracting(onlyKey)) }
         guard traits.firstKey > 0 || row.flatMap(table.table.name).map(Self.scriptChanges.contains) != true else {
             return routes.mirrors.map { KeyRoutes.Mirror(pool: $0, frequency: Dice.sides, excludesReads: false) }
@@ -112,7 +104,6 @@ struct MirroredCommand {
     }
 
     func forServers(_ routes: KeyRoutes, _ standalone: StandaloneRewriting?) -> ServerRequest {
-        let request = request
         if !isEffect, let rewritten = standalone?.rewritten(request.span) { return rewritten }
         let tagged = standalone.flatMap { routes.inDatabase($0.database) } ?? routes
         return ServerRequest(tagged.renamesKeys ? RoutedKeys.forServers(request.span, tagged, table) ?? request : request)

@@ -10,8 +10,7 @@ struct KeyListing {
 
     /// Returns the client's names for `keys`. Those that no route leads to have none.
     fileprivate func names(of keys: [ReplyValue]?) -> [[UInt8]] {
-        let keys = keys?.compactMap { value -> [UInt8]? in if case .bulkString(let key) = value { key } else { nil } }
-        return RoutedKeys.visible(keys ?? [], of: pool, routes, matching: pattern)
+        RoutedKeys.visible(keys?.compactMap(\.bulk) ?? [], of: pool, routes, matching: pattern)
     }
 }
 

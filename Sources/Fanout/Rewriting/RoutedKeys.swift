@@ -48,17 +48,12 @@ enum RoutedKeys {
     }
 
     /// Commands whose replies name keys of the request: the first element of the reply, or of each of its elements.
-    static func namesKeys(_ command: Span<UInt8>) -> Bool { isStreamRead(command) || pops.contains { ASCII.equalsIgnoringCase(command, $0) } }
+    static func namesKeys(_ command: Span<UInt8>) -> Bool { namingKeys.contains { ASCII.equalsIgnoringCase(command, $0) } }
 
-    private static func isStreamRead(_ command: Span<UInt8>) -> Bool {
-        ASCII.equalsIgnoringCase(command, "XREAD") || ASCII.equalsIgnoringCase(command, "XREADGROUP")
-    }
-
-    private static let pops: [StaticString] = [
-        "BLPOP", "BRPOP", "BZPOPMIN", "BZPOPMAX", "LMPOP", "ZMPOP", "BLMPOP", "BZMPOP",
+    private static let namingKeys: [StaticString] = [
+        "XREAD", "XREADGROUP", "BLPOP", "BRPOP", "BZPOPMIN", "BZPOPMAX", "LMPOP", "ZMPOP", "BLMPOP", "BZMPOP",
     ]
 
-    /// Returns `reply` with the clients' names for its keys.
     static func forClients(_ reply: [UInt8], _ names: [[UInt8]: [UInt8]]) -> [UInt8] {
         guard let value = ReplyValue(reply.span) else { return reply }
         let isMap = reply.first == UInt8(ascii: "%")

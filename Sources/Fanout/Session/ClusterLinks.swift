@@ -33,7 +33,6 @@ public protocol ClusterLinks: AnyObject {
     var isOutOfFiles: Bool { get }
     /// Returns a number that changes when the link to `node` is another one.
     func linkNumber(of node: ClusterMap.Node) -> Int
-    /// Sends `count` whole requests.
     func send(_ requests: UnsafeRawBufferPointer, count: Int, to node: ClusterMap.Node)
     /// Whether any client runs MONITOR.
     var isMonitored: Bool { get }

@@ -61,7 +61,6 @@ extension ClusterSession {
         reads.divertedAt != nil && lanes.contains { $0.node == owner && $0.awaitsRead(of: slot) }
     }
 
-    /// Returns whether `request` waits for the replies to reads at another server.
     func awaitsChangeOfServer(_ request: WaitingRequest) -> Bool {
         request.mayAskReplica && reads.isChangingServer && lanes.contains { $0.awaitsRead(of: request.slot) }
     }

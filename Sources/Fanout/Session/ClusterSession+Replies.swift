@@ -174,7 +174,6 @@ extension ClusterSession {
         }
     }
 
-    /// Sends the plain copies of all answered requests.
     private func sendPlainCopies() {
         guard !plainCopies.isEmpty else { return }
         var copies = plainCopies.takeAll()

@@ -90,7 +90,6 @@ public final class ClusterSession {
         return runner
     }
 
-    /// Whether a transaction is being queued.
     public var isInTransaction: Bool { queuedCount != nil }
     /// Number of commands in it; nil if there is none.
     public var queuedCount: Int? { transactionRunner?.queuedCount }

@@ -93,7 +93,6 @@ final class PendingRequest {
         if stalledSince > 0 { refusedSince = min(refusedSince, stalledSince) }
     }
 
-    /// Notes how a part is sent.
     func sent(part: Int, clientForm: [UInt8]?, rewrite: ReplyRewrite?, copy: MirrorCopy?) {
         let formerBytes = keptBytes(ofPart: part)
         if let clientForm { clientForms[part] = clientForm }

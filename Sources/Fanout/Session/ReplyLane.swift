@@ -1,4 +1,5 @@
 import Bytes
+import RESP
 
 /// What one client awaits from one node, in the order sent, and the replies that have come before their turn.
 final class ReplyLane {
@@ -101,9 +102,7 @@ final class ReplyLane {
         var writer = RawWriter(start)
         for index in parts {
             let keys = groups.part(index).keys
-            writer.write(UInt8(ascii: "*"))
-            writer.write(decimal: keys.reduce(1) { count, _ in count + step })
-            writer.writeLineEnd()
+            writer.writeLengthLine(UInt8(ascii: "*"), keys.reduce(1) { count, _ in count + step })
             writer.write(request.extracting(name))
             for key in keys { writer.write(request.extracting(groups.bytes(ofKey: key))) }
         }

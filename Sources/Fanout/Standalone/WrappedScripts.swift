@@ -5,7 +5,6 @@ import Bytes
 /// Scripts in use stay in the young half. When that is full, it replaces the old half.
 public final class WrappedScripts {
     private static let halfBytesMax = 16 << 20
-    private static let digits = Array("0123456789abcdef".utf8)
 
     private let sha1: ([UInt8]) -> [UInt8]
     private var young: [[UInt8]: WrappedScript] = [:]
@@ -35,12 +34,5 @@ public final class WrappedScripts {
         return script
     }
 
-    private func digest(of text: [UInt8]) -> [UInt8] {
-        let bytes = sha1(text)
-        return (0..<2 * bytes.count).map { (place: Int) -> UInt8 in
-            let byte: UInt8 = bytes[place / 2]
-            let digit: UInt8 = place.isMultiple(of: 2) ? byte >> 4 : byte & 15
-            return Self.digits[Int(digit)]
-        }
-    }
+    private func digest(of text: [UInt8]) -> [UInt8] { sha1(text).flatMap { String(hexadecimal: $0, digits: 2).utf8 } }
 }

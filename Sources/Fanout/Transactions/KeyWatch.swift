@@ -29,7 +29,6 @@ final class KeyWatch {
         if trialsLeft == 0, trials?.state == .open { trials?.state = .met(at: answer.node) }
     }
 
-    /// Notes that a WATCH is sent over this link.
     func sent(to node: ClusterMap.Node, linkNumber: Int) {
         link = (node, linkNumber)
         sentCount += 1

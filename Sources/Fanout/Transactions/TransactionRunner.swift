@@ -244,7 +244,6 @@ final class TransactionRunner {
         session.wait(WaitingRequest(record, [UInt8](request), slot: slot))
     }
 
-    /// Notes that a WATCH is sent to `node`.
     func watchBegins(_ watch: KeyWatch, at node: ClusterMap.Node) {
         let number = session.links.linkNumber(of: node)
         if let former = watch.link, former != (node, number) {

@@ -60,15 +60,10 @@ final class ClientLibraries {
             let request: Span<UInt8> = input.extracting(start..<(start + frame.byteCount))
             // Most other libraries, and people, write the name in small letters.
             guard !request.spells("*1\r\n$4\r\nPING\r\n") else { return redisson }
-            guard !frame.isInline, Self.isGreeting(request.extracting(frame.name)) else { return unnamed }
+            guard !frame.isInline, Self.greetingNames.contains(where: { request.extracting(frame.name).spells($0) }) else { return unnamed }
             start += frame.byteCount
         }
         return unnamed
-    }
-
-    private static func isGreeting(_ name: Span<UInt8>) -> Bool {
-        for word in greetingNames where name.spells(word) { return true }
-        return false
     }
 
     /// Returns the shared object for `library`, or `library` itself if there are too many.

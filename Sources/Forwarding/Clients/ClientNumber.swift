@@ -76,7 +76,6 @@ public struct NamedClient: Equatable, Sendable {
 
     private static func number(_ text: [UInt8]) -> ClientNumber? { Decimal.parse(text.span).flatMap { ClientNumber(Int($0)) } }
 
-    /// Returns the request with the id of the client's link in place of the client number.
     public static func request(_ arguments: [[UInt8]], linkID: Int) -> [UInt8] {
         var arguments = arguments
         if arguments.count > 2 { arguments[2] = Array("\(linkID)".utf8) }

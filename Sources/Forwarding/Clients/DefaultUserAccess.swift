@@ -60,7 +60,6 @@ public struct DefaultUserAccess: Sendable {
         self.last = (last.isServed, now)
     }
 
-    /// Notes that a client has connected.
     public mutating func noteNewcomer(at now: Int) { (newcomerAt, isAwaited) = (now, true) }
 
     /// Returns whether a new observation is due, for the next clients.

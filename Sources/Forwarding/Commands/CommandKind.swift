@@ -211,12 +211,10 @@ public final class CommandKinds {
     /// The built-in commands, and those that servers have described.
     var fullTable: CommandTable { catalog?.table ?? table }
 
-    /// Returns the kind of the command `name` with `second` as its second argument.
     @inline(__always) public func kind(of name: Span<UInt8>, second: Span<UInt8>) -> CommandKind {
         kind(at: table.place(of: name, second: second), name, second: second)
     }
 
-    /// Returns the row and the kind of the request that `bytes` begin with.
     @usableFromInline @inline(__always) func lookUp(_ frame: RequestFrame, in bytes: Span<UInt8>) -> (row: Int?, kind: CommandKind) {
         let spelling = RecentCommands.spelling(of: frame.name, in: bytes)
         var found: (row: Int?, kind: CommandKind)

@@ -13,7 +13,6 @@ public enum OwnCommand {
 
     public static func spelled(_ name: String) -> String { String(decoding: spelled(Array(name.utf8)), as: UTF8.self) }
 
-    /// Returns whether `name` is spelled so.
     static func isSpelling(_ name: [UInt8]) -> Bool { name.count > 2 && name == spelled(name) }
 
     private static func encode(_ words: [[UInt8]]) -> [UInt8] {

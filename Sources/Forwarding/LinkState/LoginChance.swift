@@ -13,7 +13,6 @@ public enum LoginChance: Equatable {
     /// Not in its present state, such as an open transaction.
     case notNow
 
-    /// Returns the chance for the own link of `session`.
     public static func onOwnLink(of session: borrowing ClientSession, isBetweenReplies: Bool) -> LoginChance {
         guard let pin = session.pin else { return isBetweenReplies ? .now() : .notNow }
         let record = pin.record

@@ -15,7 +15,6 @@ public struct ServerTrace: Sendable {
         self.lifetime = lifetime
     }
 
-    /// Returns the run id in a reply to `INFO server`.
     static func runID(inInformation text: String) -> String? {
         text.split(whereSeparator: \.isNewline).first { $0.hasPrefix("run_id:") && $0.utf8.count > 7 }.map { String($0.dropFirst(7)) }
     }

@@ -199,7 +199,7 @@ struct OwnLinkState: ~Copyable {
         // All arguments of these are options. HELLO also has passwords and names, which may contain any byte.
         case .clientReply, .clientNoEvict, .clientNoTouch, .clientPause, .select: arguments.contains { !CommandWord.isPlain($0.span) }
         case .stays: arguments.contains { CommandWord.equals($0, "ACK") || CommandWord.equals($0, "GETACK") }
-        case .hello: HelloRequest.options(arguments).contains { !CommandWord.isPlain($0.span) }
+        case .hello: HelloRequest(arguments).options.contains { !CommandWord.isPlain($0.span) }
         default: false
         }
     }

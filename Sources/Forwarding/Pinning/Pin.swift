@@ -126,12 +126,8 @@ public struct Pin {
     public func spoilTransaction() { record.transaction.lacksQueued = true }
 
     /// Keeps the client on the link until it disconnects.
-    ///
-    /// - Parameter isIrreplaceable: whether no other link could replace it.
-    public func keepForGood(isIrreplaceable: Bool = false) {
-        if record.link.tie != .irreplaceable {
-            record.link.tie = isIrreplaceable ? .irreplaceable : .stays
-        }
+    public func keepForGood() {
+        if record.link.tie != .irreplaceable { record.link.tie = .stays }
     }
 
     /// Returns whether the client could go on without the link: its state is known, and no command without a reply may be lost.

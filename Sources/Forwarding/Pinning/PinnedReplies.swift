@@ -20,7 +20,7 @@ struct PinnedReplies {
         }
         let isPush = marker == UInt8(ascii: ">")
         if !isPush, !record.standing.isSubscribed, record.link.awaited.removeFirstIfPlain() {
-            forgetFirstRequest()
+            forgetFirstRequests(1)
             return .none
         }
         // In version 3 of the protocol, only pushes are about subscriptions.
@@ -55,8 +55,6 @@ struct PinnedReplies {
         return (count, end)
     }
 
-    private func forgetFirstRequest() { forgetFirstRequests(1) }
-
     private func forgetFirstRequests(_ count: Int) {
         if record.transaction.isOpen {
             record.transaction.keepFirst(count, of: record.link.sent)
@@ -72,7 +70,7 @@ struct PinnedReplies {
             return exchange(&record.link.silence, with: .none) == .none && !record.link.isUnconfirmed ? .surplus : .none
         }
         let settlement = record.link.awaited.removeFirst()
-        defer { forgetFirstRequest() }
+        defer { forgetFirstRequests(1) }
         if marker == UInt8(ascii: "-") {
             return refused(expectation, settlement, edges)
         }
@@ -212,6 +210,6 @@ struct PinnedReplies {
     private func endSubscriptionRequest() {
         record.link.awaited.removeFirst()
         record.link.confirmedArguments = []
-        forgetFirstRequest()
+        forgetFirstRequests(1)
     }
 }

@@ -18,7 +18,6 @@ public struct ReplyEdges: Sendable {
         if Self.isMessage(reply) { isWholeMessage = true } else { append(reply) }
     }
 
-    /// Adds the next piece of the reply.
     public mutating func append(_ piece: Span<UInt8>) {
         let missing = min(Self.edgeBytes - headCount, piece.count)
         for index in 0..<missing { head[headCount + index] = piece[index] }
@@ -41,9 +40,7 @@ public struct ReplyEdges: Sendable {
     var isOK: Bool { begins(with: "+OK\r\n") }
     /// Whether the reply is `+QUEUED`: the command is now part of a transaction.
     var isQueued: Bool { begins(with: "+QUEUED\r\n") }
-    /// Whether the reply says that EXEC aborted the transaction.
     var isExecAbort: Bool { begins(with: "-EXECABORT") }
-    /// Whether the reply says that the user or password is wrong.
     var isWrongPassword: Bool { begins(with: "-WRONGPASS") }
     /// Whether HELLO was refused because of its protocol version, which Redis checks before the password. Source:
     /// https://redis.io/docs/latest/commands/hello/
@@ -53,7 +50,6 @@ public struct ReplyEdges: Sendable {
 
     private func begins(with text: StaticString) -> Bool { head.span.extracting(0..<headCount).begins(with: text) }
 
-    /// Whether the reply is a message published on a channel.
     public var isMessage: Bool { isWholeMessage || Self.isMessage(head.span.extracting(0..<headCount)) }
 
     /// Returns whether `reply` begins like `*3\r\n$7\r\nmessage\r\n`, or the same with `pmessage`, `smessage` or as a push.

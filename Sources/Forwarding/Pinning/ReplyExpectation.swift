@@ -121,9 +121,6 @@ struct HelloRequest: Equatable {
             }
         }
     }
-
-    /// Returns the words of a HELLO that are neither credentials nor a name.
-    static func options(_ arguments: [[UInt8]]) -> [[UInt8]] { HelloRequest(arguments).options }
 }
 
 public enum SubscriptionKind: Int, CaseIterable, Sendable {
@@ -225,7 +222,6 @@ struct ExpectationQueue {
 
     /// The expectation for the next reply; nil if none is awaited.
     var first: ReplyExpectation? { entries.first?.expectation }
-    /// The expectation for the last reply.
     var last: ReplyExpectation? { entries.last?.expectation }
 
     /// Whether a login is unanswered.

@@ -54,9 +54,8 @@ public struct ChannelHistory {
 
     /// Returns the messages on `topics` after `number`, in the order received.
     public func messages(on topics: [ChannelTopic], after number: UInt64) -> [(number: UInt64, topic: ChannelTopic, bytes: [UInt8])] {
-        var found: [(number: UInt64, topic: ChannelTopic, bytes: [UInt8])] = []
-        for topic in Set(topics) {
-            for message in messages[topic] ?? [] where message.number > number { found.append((message.number, topic, message.bytes)) }
+        let found: [(number: UInt64, topic: ChannelTopic, bytes: [UInt8])] = Set(topics).flatMap { topic in
+            messages[topic, default: []].filter { $0.number > number }.map { (number: $0.number, topic: topic, bytes: $0.bytes) }
         }
         return found.sorted { $0.number < $1.number }
     }
@@ -76,9 +75,8 @@ public struct ChannelHistory {
     }
 
     private mutating func rebuildOrder() {
-        var all = messages.flatMap { topic, kept in kept.map { (topic: topic, number: $0.number) } }
-        all.sort { $0.number < $1.number }
+        let all = messages.flatMap { topic, kept in kept.map { (topic: topic, number: $0.number) } }
         order = FirstInFirstOut()
-        for entry in all { order.append(entry) }
+        order.putFirst(all.sorted { $0.number < $1.number })
     }
 }

@@ -1,6 +1,5 @@
 /// The listeners of each topic that share one connection to the server.
 public struct ChannelTable {
-    /// A listener's number.
     public typealias Listener = UInt64
 
     private var entries: [ChannelTopic: ListenerList] = [:]

@@ -43,12 +43,7 @@ struct ListenerList {
     }
 
     private mutating func number() {
-        guard count > Self.scannedMax else {
-            places = nil
-            return
-        }
-        var numbered: [Listener: Int] = [:]
-        for case (let index, let listener?) in items.enumerated() { numbered[listener] = index }
-        places = numbered
+        places = count > Self.scannedMax ? [:] : nil
+        for case (let index, let listener?) in items.enumerated() { places?[listener] = index }
     }
 }

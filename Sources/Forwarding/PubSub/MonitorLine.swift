@@ -30,22 +30,17 @@ public enum MonitorLine {
     }
 
     /// Returns whether the command in `line` may be one of those.
-    static func mayPrepare(_ line: Span<UInt8>) -> Bool {
-        guard let start = parts(of: line)?.command else { return false }
-        return preparations.contains { line.extracting(start..<line.count).begins(with: $0) }
-    }
+    static func mayPrepare(_ line: Span<UInt8>) -> Bool { shows(line, oneOf: preparations) }
 
     /// Returns whether the command in `line` may be the first one that the proxy sends on a link.
-    static func beginsSettling(_ line: Span<UInt8>) -> Bool {
-        guard let start = parts(of: line)?.command else { return false }
-        let command = line.extracting(start..<line.count)
-        return command.begins(with: "\"CLIENT\" \"ID\"") || command.begins(with: "\"HELLO\"")
-    }
+    static func beginsSettling(_ line: Span<UInt8>) -> Bool { shows(line, oneOf: ["\"CLIENT\" \"ID\"", "\"HELLO\""]) }
 
     /// Returns whether `line` shows an AUTH. Redis 7 shows it without its arguments, Redis 6 not at all.
-    static func showsLogin(_ line: Span<UInt8>) -> Bool {
+    static func showsLogin(_ line: Span<UInt8>) -> Bool { shows(line, oneOf: ["\"AUTH\""]) }
+
+    private static func shows(_ line: Span<UInt8>, oneOf commands: [StaticString]) -> Bool {
         guard let start = parts(of: line)?.command else { return false }
-        return line.extracting(start..<line.count).begins(with: "\"AUTH\"")
+        return commands.contains { line.extracting(droppingFirst: start).begins(with: $0) }
     }
 
     /// Returns whether `line` is complete enough to tell whether the proxy sent its command.

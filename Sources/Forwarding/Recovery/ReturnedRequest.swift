@@ -101,7 +101,6 @@ public enum KeptRequest {
         }
     }
 
-    /// Returns a copy of each request.
     public static func all(in bytes: Span<UInt8>) -> [[UInt8]] {
         var all: [[UInt8]] = []
         forEach(in: bytes, countMax: .max) { all.append([UInt8]($0)) }

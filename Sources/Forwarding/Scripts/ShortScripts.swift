@@ -55,7 +55,6 @@ public final class ShortScripts {
     /// Whether ``repliesArrived(_:isError:for:now:)`` has anything to do.
     public var isTiming: Bool { !timings.isEmpty }
 
-    /// Returns whether the calls of a script have been short.
     public func isShort(_ name: Name) -> Bool { limitMicroseconds > 0 && credits[name] ?? 0 >= Self.creditMin }
 
     /// Notes a call that is being sent.

@@ -16,7 +16,6 @@ public enum LocalReply {
 
     public static func null(protocolVersion: Int) -> [UInt8] { Array((protocolVersion == 3 ? "_\r\n" : "$-1\r\n").utf8) }
 
-    /// Returns Redis's error for a wrong number of arguments.
     public static func wrongCount(_ command: String) -> [UInt8] { Array("-ERR wrong number of arguments for '\(command)' command\r\n".utf8) }
 
     static func bulk(_ bytes: [UInt8]) -> [UInt8] { ReplyWriter.bytes(of: .bulkString(bytes), protocolVersion: 2) }

@@ -69,15 +69,13 @@ enum RefusedRequest: Equatable {
     private static func number(_ text: [UInt8]) -> Int? { Decimal.parse(text.span).flatMap { $0 == 0 ? nil : Int($0) } }
 
     private static func refusal(ofDisguised arguments: [[UInt8]]) -> RefusedRequest? {
-        guard !arguments.isEmpty else { return nil }
+        guard let name = arguments.first else { return nil }
         for argument in arguments {
             if argument.span.spells(SentinelChannel.hello) { return .sentinelHello }
             if CommandWord.equals(argument.span, "REDIRECT") { return .redirect }
         }
-        let name = arguments[0]
         if CommandWord.equals(name.span, "REPLICAOF") || CommandWord.equals(name.span, "SLAVEOF") { return .selfFollowing }
-        if CommandWord.equals(name.span, "SCRIPT") { return .forkingDebugger }
-        return nil
+        return CommandWord.equals(name.span, "SCRIPT") ? .forkingDebugger : nil
     }
 
     private var reason: StaticString {
@@ -94,7 +92,6 @@ enum RefusedRequest: Equatable {
         }
     }
 
-    /// The reply to the client.
     var reply: [UInt8] {
         let word: StaticString = self == .sentinelHello ? "-NOPERM " : "-ERR "
         return Array("\(word)\(reason)\r\n".utf8)

@@ -21,7 +21,6 @@ public final class SessionRules {
     let libraries = ClientLibraries()
     let transactions: TransactionTrust
     let scripts: ShortScripts
-    /// The link ids that clients know.
     let knownLinkIDs: KnownLinkIDs
     let newcomers: NewcomerWindow
     /// Gets the requests of each step that is planned, because later stages need them.

@@ -38,7 +38,6 @@ public struct LinkDemand {
         min(most, wanted.first { $0.state.agrees(with: state) }?.count ?? 0)
     }
 
-    /// Returns the first state for which `condition` holds, the latest first.
     public func first(where condition: (SessionState) -> Bool) -> SessionState? { wanted.first { condition($0.state) }?.state }
 
     /// Keeps no more links with `state`, because the server refuses it.

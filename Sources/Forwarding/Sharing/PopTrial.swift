@@ -77,7 +77,6 @@ public enum PopTrial {
         return isNull ? .empty : .taken(place)
     }
 
-    /// Returns whether a pop's reply that begins with these bytes brings a job.
     public static func bringsJob(_ reply: Span<UInt8>) -> Bool { outcome(0..<reply.count, in: reply) == .taken(0..<reply.count) }
 
     /// Returns the verdict on `pop`, from those on the commands of its trial.

@@ -163,14 +163,6 @@ public struct RequestLedger: ~Copyable {
     /// The owner of the next reply; nil if none is awaited.
     public var next: Owner? { used > 0 ? ring[head].owner : nil }
 
-    /// Notes that the next reply is complete, and returns its owner; nil if none was awaited.
-    public mutating func removeFirst() -> Owner? {
-        guard used > 0 else { return nil }
-        let owner = ring[head].owner
-        _ = completeFirst()
-        return owner
-    }
-
     /// Returns whether all awaited replies are for `owner`.
     public func isOnly(_ owner: Owner) -> Bool {
         for index in 0..<used where ring[(head &+ index) & mask].owner != owner && ring[(head &+ index) & mask].owner != bystander { return false }

@@ -414,11 +414,6 @@ public struct SharedLinkSession: ~Copyable {
 
     // MARK: The end
 
-    /// Returns whether a server that denied being a master still owes replies: incomplete requests are never answered.
-    ///
-    /// - Parameter unsentBytes: how many of the last bytes given to the link never reached the kernel.
-    public mutating func expectsReply(unsentBytes: Int) -> Bool { ledger.expectsReply(unsentBytes: unsentBytes) }
-
     /// Returns the verdicts on all unanswered requests, after the link was lost or its server denied being a master.
     ///
     /// - Parameters:

@@ -34,7 +34,6 @@ struct TransactionOutcome: Sendable {
         }
     }
 
-    /// Adds the next whole reply.
     mutating func add(_ reply: Span<UInt8>) {
         guard reply.count > 0 else { return }
         endsInError = reply[0] == UInt8(ascii: "-")

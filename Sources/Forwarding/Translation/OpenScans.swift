@@ -65,7 +65,6 @@ public struct OpenScans: Sendable {
         let isRoaming: Bool
         var expiresAt: Int
 
-        /// Returns whether `page` may be its next one.
         func mayGoOn(with page: Page) -> Bool {
             if let cursor { return cursor == page.cursor }
             return client == page.client && isBefore(page)

@@ -147,15 +147,7 @@ public enum ScanCursor {
 
     /// Reads a number of up to 20 decimal digits; returns nil for anything else.
     private static func number(_ text: Span<UInt8>) -> UInt64? {
-        guard text.count > 0, text.count <= 20 else { return nil }
-        var value: UInt64 = 0
-        for index in 0..<text.count {
-            guard ASCII.isDigit(text[index]) else { return nil }
-            let (product, overflows) = value.multipliedReportingOverflow(by: 10)
-            let (sum, carries) = product.addingReportingOverflow(UInt64(text[index] - ASCII.zero))
-            if overflows || carries { return nil }
-            value = sum
-        }
-        return value
+        guard text.count > 0, text.count <= 20, ASCII.isDigit(text[0]) else { return nil }
+        return text.withUnsafeBufferPointer { UInt64(String(decoding: $0, as: UTF8.self)) }
     }
 }

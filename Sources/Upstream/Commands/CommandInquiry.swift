@@ -123,7 +123,6 @@ final class CommandInquiry: InternalClient, MasterWaiter {
     }
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) { giveUp() }
-    func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { giveUp() }
     func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) { giveUp() }
     var replyTaking: ReplyTaking { .together }
     var heldBytes: Int { reply.count }

@@ -64,7 +64,6 @@ package final class LearnedCommands {
     /// Notes that modules may have been loaded or unloaded.
     func askAgain() { for inquiry in inquiries.values { inquiry.askAgain() } }
 
-    /// Returns the routes of all commands in the catalog.
     func routes(extending builtIn: CommandRoutes) -> CommandRoutes {
         if let known = routes[ObjectIdentifier(builtIn)], known.version == catalog.version { return known.routes }
         let fresh = builtIn.extended(to: catalog.table)

@@ -31,7 +31,6 @@ extension Dispatcher {
     /// Returns how many bytes of the client's tail wait at its router.
     public func routedTailBytes(of owner: RequestLedger.Owner, in context: LoopContext) -> Int { context.routers[owner]?.backlogBytes ?? 0 }
 
-    /// Changes the departure's stage by `event`.
     public mutating func noteDeparture(of owner: RequestLedger.Owner, in context: LoopContext, _ event: (inout Departure) -> Void) {
         let hadGivenUp: Bool = departure.hasGivenUp
         event(&departure)

@@ -99,7 +99,6 @@ public struct Dispatcher {
         return router(of: group, for: client)
     }
 
-    /// Returns the client's router.
     public mutating func router(of group: ServerGroup, for client: Client) -> Answer {
         let (pool, known) = (group.pool, group.context.routers[client.owner])
         let isAdopted = known?.links.state.agrees(with: client.state) == true
@@ -154,7 +153,9 @@ public struct Dispatcher {
     @inline(never) private mutating func anotherSharedLink(at pool: UpstreamPool, _ client: Client, isNewcomer: Bool) -> Answer {
         let answer = pool.sharedLinks.link(carrying: client.state, slot: Int(client.owner.slot), isNewcomer: isNewcomer)
         guard case .ready(let regular) = answer, client.inFlight == 0 || regular === link else {
-            return client.inFlight > 0 ? .awaitsReplies : Answer(refusal: answer) ?? (answer.isExhausted ? .exhausted : .awaitsLink)
+            guard client.inFlight == 0 else { return .awaitsReplies }
+            if case .exhausted = answer { return .exhausted }
+            return Answer(refusal: answer) ?? .awaitsLink
         }
         let next = client.inFlight == 0 ? regular.choice(for: client.owner) : regular
         change(to: next, client.owner)
@@ -375,10 +376,6 @@ extension Dispatcher.Answer {
         case .ready, .waiting, .exhausted: return nil
         }
     }
-}
-
-extension SharedLinkAnswer {
-    fileprivate var isExhausted: Bool { if case .exhausted = self { true } else { false } }
 }
 
 extension SharedLink {

@@ -58,9 +58,7 @@ final class ChangeListener {
         }
         link.received = { [unowned self] message in
             guard message.count > 0, message[0] != UInt8(ascii: ">") else { return Self.read(message, changed) }
-            let answered: Awaited? = awaited.first
-            if answered != nil { awaited.dropFirst() }
-            switch answered {
+            switch awaited.isEmpty ? nil : awaited.removeFirst() {
             case .agreement:
                 isRefused = message[0] == UInt8(ascii: "-")
                 if isRefused { refused(message.withUnsafeBytes { String(decoding: $0.dropFirst().dropLast(2), as: UTF8.self) }) }

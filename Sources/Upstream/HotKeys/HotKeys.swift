@@ -112,7 +112,6 @@ public final class HotKeys {
 
     // MARK: Changes
 
-    /// Notes which keys the loop watches now.
     func loopWatches(_ keys: WatchedKeys?) { cache.watched = keys }
 
     /// Forgets everything: what has changed since may not be known.
@@ -165,9 +164,6 @@ public final class HotKeys {
         self.isInformed = isInformed
     }
 
-    /// Lets the clients that wait for a read ask Redis themselves. The cache must not be informed, or they would begin another one.
-    private func stopFetchers() { for fetcher in exchange(&fetchers, with: [:]).values { fetcher.stop() } }
-
     /// Notes that other masters may have the keys.
     func mastersChanged() {
         isInformed = false
@@ -179,7 +175,8 @@ public final class HotKeys {
         mastersChanged()
         for listener in listeners.values { listener.stop() }
         listeners = [:]
-        stopFetchers()
+        // The clients that wait for a read now ask Redis themselves. The cache must not be informed, or they would begin another one.
+        for fetcher in exchange(&fetchers, with: [:]).values { fetcher.stop() }
         // The pool's counters never go down.
         count(in: &pool.counters)
         pool.counters.cacheBytes = 0

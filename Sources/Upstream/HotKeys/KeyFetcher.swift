@@ -53,9 +53,7 @@ final class KeyFetcher: InternalClient {
         }
         guard let link, link.hasRoom else { return false }
         var requests = [UInt8](request)
-        CommandWriter.appendHead(argumentCount: 2, to: &requests)
-        requests.append("$4\r\nPTTL\r\n" as StaticString)
-        request.extracting(key).withUnsafeBufferPointer { CommandWriter.appendBulk($0, to: &requests) }
+        CommandWriter.append([Array("PTTL".utf8), [UInt8](request.extracting(key))], to: &requests)
         awaited.append(Reading(number: number, fields: FieldExpiry(request)))
         requests.withUnsafeBytes { link.submit($0, count: 2, for: owner) }
         return true
@@ -109,7 +107,7 @@ final class KeyFetcher: InternalClient {
         awaited.dropFirst()
         var reader = ReplyReader()
         if let ofKey = reading.keyExpiry, case .reply(let text) = value {
-            let answer = ReplyValue(reply.span, reader: &reader)
+            let answer = ReplyValue(reply.span)
             if answer?.errorText?.hasPrefix("ERR unknown command") == true, let command = reading.fields?.command {
                 pool.greetings.knownCommands[command] = false
                 return done(reading.number, text, ofKey, false)

@@ -23,11 +23,7 @@ struct LinkTrail {
     }
 
     private static func printable(_ word: Span<UInt8>) -> String {
-        var text = ""
-        for index in 0..<min(word.count, 40) {
-            let byte = word[index]
-            if byte > 0x20, byte < 0x7F { text.unicodeScalars.append(UnicodeScalar(byte)) } else { text += "\\x" + String(byte, radix: 16) }
-        }
-        return text
+        func shown(_ byte: UInt8) -> String { byte > 0x20 && byte < 0x7F ? String(Unicode.Scalar(byte)) : "\\x" + String(byte, radix: 16) }
+        return (0..<min(word.count, 40)).map { shown(word[$0]) }.joined()
     }
 }

@@ -47,7 +47,6 @@ public final class SelectQuestion: InternalClient {
         end()
     }
 
-    public func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { requestsReturned(reads, replyHasBegun: false, from: link) }
     public var replyTaking: ReplyTaking { .singly }
     public var heldBytes: Int { 0 }
 }

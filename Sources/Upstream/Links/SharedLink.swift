@@ -30,7 +30,6 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     public let separatesRefusals: Bool
     public let pool: UpstreamPool
     public let context: LoopContext
-    /// The loop of ``context``.
     let loop: EventLoop
     private let newcomers: NewcomerWindow
     private let clients: ConnectionTable
@@ -654,7 +653,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         if isLate, session.mayBeBlocked, session.ledger.isOnly(next) { return 0 }
         let heldBytes = link.isHeld ? unsentBytes(of: link) : 0
         guard heldBytes > 0 else { return session.ledger.count }
-        return session.expectsReply(unsentBytes: heldBytes + translations.savedBytes) ? session.ledger.count : 0
+        return session.ledger.expectsReply(unsentBytes: heldBytes + translations.savedBytes) ? session.ledger.count : 0
     }
 
     /// Ends a disowned link once its server owes no more replies.
@@ -663,7 +662,7 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
         let unsentBytes = unsentBytes(of: link)
         // A rewritten request that was not sent must not be waited for.
         let savedBytes = unsentBytes > 0 ? translations.savedBytes : 0
-        guard !session.expectsReply(unsentBytes: unsentBytes + savedBytes) else { return }
+        guard !session.ledger.expectsReply(unsentBytes: unsentBytes + savedBytes) else { return }
         self.link = nil
         link.discard()
         returnRequests(from: link, unsentBytes: unsentBytes)

@@ -23,7 +23,6 @@ public protocol UpstreamLinkOwner: AnyObject {
     var goesFirst: Bool { get }
     /// Whether it only asks questions, so that nothing is lost with the link.
     var asksAgainAfterLoss: Bool { get }
-    /// Whether a blocking command is all that is in flight on the link.
     var hasOnlyBlockingCommand: Bool { get }
     /// Returns about how many replies the server owes, and 0 only if it owes none. Requests that are held back or blocked do not count.
     func owedReplyCount(on link: UpstreamLink) -> Int
@@ -60,7 +59,6 @@ extension UpstreamLinkOwner {
     public func replace(_ link: UpstreamLink) {}
 }
 
-/// Why a link ended.
 public enum LinkEnd: Error, Sendable, CustomStringConvertible {
     /// It never became ready, so nothing of its owner was sent.
     case handshake(HandshakeFailure)

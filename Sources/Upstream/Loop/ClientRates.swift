@@ -88,6 +88,5 @@ extension LoopContext {
         boundReached("client.rate_per_address or client.rate_per_user", "commands are refused: their client sends too many")
     }
 
-    /// Applies the limits of the settings.
     package func limitRates(_ table: RateTable) { rates = ClientRates(settings.client, table) }
 }

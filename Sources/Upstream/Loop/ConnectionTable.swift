@@ -26,9 +26,7 @@ package protocol FrontConnection: SharedLinkUser {
     var heldBytes: Int { get }
     /// Disconnects the client, because it holds the most memory and none is left.
     func evict()
-    /// The client's service has moved.
     func follow(_ move: ServiceMove)
-    /// The gateway's rules have changed.
     func gatewayRulesChanged()
     /// Nil for a part of the proxy, and once the connection has ended.
     var origin: ClientOrigin? { get }
@@ -80,6 +78,7 @@ extension InternalClient {
     public var hasEnded: Bool { false }
     public func receivesLargeReply(from link: SharedLink) {}
     public func linkGaveUpWaiting(_ link: SharedLink) {}
+    public func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) { requestsReturned(reads, replyHasBegun: false, from: link) }
     public func sweep(now: Int) {}
     public func evict() {}
 }
@@ -106,7 +105,6 @@ public final class ConnectionTable {
     /// Number of slots, used or not.
     public var slotCount: Int { slots.count }
 
-    /// The connection in `slot`.
     package subscript(slot slot: Int) -> (any FrontConnection)? { slots[slot] }
 
     /// Reserves a slot for a new connection.
@@ -135,7 +133,6 @@ public final class ConnectionTable {
         return slots[slot]
     }
 
-    /// The connection of the client with `number` on this loop.
     subscript(number: ClientNumber) -> (any FrontConnection)? {
         guard slots.indices.contains(number.slot), number.isMeant(generation: generations[number.slot]) else { return nil }
         return slots[number.slot]

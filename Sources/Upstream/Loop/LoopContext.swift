@@ -60,7 +60,6 @@ public final class LoopContext {
     package private(set) lazy var replicationTargets = ReplicationTargets(self)
     /// The keys that any pool answers from memory; nil for none.
     public internal(set) var watchedKeys: WatchedKeys?
-    /// The clients of all fronts.
     public let clients = ConnectionTable()
     public internal(set) var routers = RouterTable()
     private(set) lazy var logins = ClientLogins(self)

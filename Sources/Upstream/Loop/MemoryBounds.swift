@@ -64,7 +64,6 @@ public struct MemoryBounds {
     /// Whether memory may be used for what clients can do without: less than half of the limit is held.
     public var isPlentiful: Bool { mayHold(HeldMemory.bytes) }
 
-    /// Returns whether `bytes` more may be held.
     public func mayHold(_ bytes: Int) -> Bool { !isProcessLarge && maxBytes.map { HeldMemory.bytes + bytes <= $0 } ?? true }
 
     /// Returns whether `bytes` more may be held until Redis has answered. They may exceed the limit as far as an eviction would leave it.

@@ -67,9 +67,7 @@ public final class Greetings {
 
     /// Warns if the server is one node of a cluster, but was not named as such.
     private func warnOfCluster(_ facts: ReplyValue) {
-        guard !pool.settings.isClusterNode, let elements = facts.elements,
-            let place = elements.firstIndex(where: { $0.text == "mode" }), place + 1 < elements.count, elements[place + 1].text == "cluster"
-        else { return }
+        guard !pool.settings.isClusterNode, facts.fields?["mode"] == "cluster" else { return }
         pool.context.log.warning(
             "this server is a node of a Redis Cluster, and clients get MOVED for keys of other nodes: name it in the setting cluster",
             metadata: ["redis": "\(pool.route.map { "\($0.address)" } ?? "unknown")"])

@@ -24,7 +24,6 @@ struct IdleLinkIndex {
         shelf(for: state)?.links.contains(where: isWanted) ?? false
     }
 
-    /// Returns the links of one user.
     func links(of identity: Int) -> some Collection<UpstreamLink> { (shelves[identity] ?? []).lazy.flatMap(\.links) }
 
     /// The links of all users, in the order of their identities. Meant for rare events.
@@ -80,7 +79,6 @@ struct IdleLinkIndex {
         return taken.sorted(by: Self.isOlder)
     }
 
-    /// Removes and returns all links that are wanted.
     mutating func takeAll(where isWanted: (UpstreamLink) -> Bool) -> [UpstreamLink] {
         let taken: [UpstreamLink] = all.filter(isWanted)
         for shelf in shelves.values.joined() {

@@ -200,7 +200,6 @@ public final class IdleLinks: UpstreamLinkOwner {
         if settling?.isSpent == true { settling.take()?.release() }
     }
 
-    /// Notes that the server has closed a link that was idle for this long.
     func serverClosedLink(after milliseconds: Int) {
         // The server checks its clients only now and then, so it is late.
         if milliseconds >= Self.serverTimeoutMillisecondsMin { millisecondsMax = min(millisecondsMax, milliseconds / 2) }

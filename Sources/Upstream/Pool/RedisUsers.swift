@@ -50,7 +50,6 @@ public final class RedisUsers {
         pool.idle.releaseAll(of: number)
     }
 
-    /// Returns whether these are the proxy's own user and password.
     public func isOwn(user: [UInt8]?, password: [UInt8]) -> Bool {
         user ?? ClientLogins.defaultUser == pool.settings.login.user ?? ClientLogins.defaultUser
             && pool.settings.login.password.map(Secret.init)?.matches(password.span) == true
@@ -87,7 +86,6 @@ public final class RedisUsers {
         introducers[number].flatMap { $0.isNeeded ? $0.login?.credentials : nil }
     }
 
-    /// Notes that a client has changed its identity.
     public func clientChanged(from old: Int, to new: Int) { if old != new { identities.clientChanged(from: old, to: new) } }
 
     /// Returns whether links may be opened with this identity.

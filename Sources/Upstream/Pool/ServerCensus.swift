@@ -21,7 +21,6 @@ public final class ServerCensus: Sendable {
     public init() {}
 
     public func addClients(_ difference: Int) { clients.wrappingAdd(difference, ordering: .relaxed) }
-    /// The links to the server now.
     public var linkCount: Int { links.load(ordering: .relaxed) }
     func addLinks(_ difference: Int) { links.wrappingAdd(difference, ordering: .relaxed) }
 

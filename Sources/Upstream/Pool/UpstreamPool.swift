@@ -28,7 +28,6 @@ public final class UpstreamPool {
             }
         }
     }
-    /// The pool's index.
     public let index: Int
     public let census: ServerCensus
     /// The servers that it stands for, with routes, replicas or a cluster; nil if it has links to one itself.

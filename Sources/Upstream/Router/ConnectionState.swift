@@ -66,7 +66,6 @@ final class ConnectionState {
 
     // MARK: Requests
 
-    /// Returns whether the request is about the connection.
     static func concerns(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
         // A server knows the right words for a wrong number of arguments.
         guard let row = request.row, CommandTable.standard[row].accepts(argumentCount: request.frame.argumentCount) else { return false }

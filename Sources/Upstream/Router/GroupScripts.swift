@@ -59,7 +59,6 @@ final class GroupScripts {
         for member in group.members { for form in forms(of: [event], at: member) { _ = member.scripts.note(form) } }
     }
 
-    /// Loads the scripts of the group's clients into `members`.
     func load(into members: [UpstreamPool]) {
         for member in members { member.scripts.adopt(forms(of: group.pool.scripts.known, at: member)) }
     }

@@ -490,16 +490,6 @@ final class RouterLinks: ClusterLinks, FrontConnection {
 
     // MARK: What the nodes answer
 
-    func received(_ bytes: UnsafeRawBufferPointer, ends: [Int], from node: ClusterMap.Node) {
-        session.received(bytes, ends: ends, from: node)
-        noteAnswer(by: node)
-        if !ends.isEmpty { router.repliesArrived() }
-    }
-
-    func received(push message: Span<UInt8>, from node: ClusterMap.Node) {
-        if tracking?.take(message, from: node) != true { session.push(message) }
-    }
-
     /// The time of the turn may be from before the master ran what it has answered.
     private func noteAnswer(by node: ClusterMap.Node) {
         if session.map.hasReplicas { session.answered(by: node, at: MonotonicClock.nowMilliseconds()) }
@@ -512,10 +502,16 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func linkGaveUpWaiting(_ link: SharedLink) { router.client.flatMap { context.clients[$0] }?.linkGaveUpWaiting(link) }
     func writeWasDropped() { router.client.flatMap { context.clients[$0] }?.writeWasDropped() }
     func hasGivenUp(afterMilliseconds waited: Int) -> Bool { router.receiver?.patienceMilliseconds.map { waited >= $0 } ?? false }
-    func receivedPush(_ message: Span<UInt8>, from link: SharedLink) { received(push: message, from: link.pool.index) }
+    func receivedPush(_ message: Span<UInt8>, from link: SharedLink) {
+        if tracking?.take(message, from: link.pool.index) != true { session.push(message) }
+    }
 
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
-        if uses(link) { received(bytes, ends: replyEnds.offsets, from: link.pool.index) }
+        guard uses(link) else { return }
+        let (node, ends) = (link.pool.index, replyEnds.offsets)
+        session.received(bytes, ends: ends, from: node)
+        noteAnswer(by: node)
+        if !ends.isEmpty { router.repliesArrived() }
     }
 
     func requestRefused(_ request: [UInt8], by error: [UInt8], from link: SharedLink) {

@@ -127,7 +127,6 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
         treatments.append(Treatment(number: number, effects: exchange(&queuedEffects, with: [])))
     }
 
-    /// Lets the reply to the last request be translated.
     func translateLast(by translator: ReplyTranslator) {
         treatments.append(Treatment(number: answeredCount + awaited.count - 1, translator: translator))
     }
@@ -225,7 +224,6 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
         return failure.map(Event.failure) ?? .reply
     }
 
-    /// Notes the first bytes of a reply.
     @inline(__always) private func begins(_ reply: UnsafeRawBufferPointer) {
         marker = reply.first
         if marker == UInt8(ascii: "-") { beginsError(reply) }

@@ -15,7 +15,6 @@ public struct RouterTable {
         }
     }
 
-    /// Returns the router of a client of the pool with this index.
     func router(numbered number: ClientNumber, pool: Int) -> Router? {
         guard number.slot < slots.count, let router = slots[number.slot]?.router else { return nil }
         return router.number == number && router.pool.index == pool ? router : nil

@@ -46,7 +46,6 @@ struct ScanMarks {
         }
     }
 
-    /// Returns the translator for the scan's request and its reply.
     func translator(for client: RequestLedger.Owner, _ state: SessionState, slot: Int) -> ReplyTranslator {
         let translator: ReplyTranslator = ReplyTranslator(.cursor, group.pool)
         let hasMarks: Bool = onlyServer == nil

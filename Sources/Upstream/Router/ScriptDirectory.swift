@@ -33,8 +33,7 @@ final class ScriptDirectory {
         asked = Set(unknown)
         isAsking = true
         send("HMGET", [key] + unknown.map { $0.map(ASCII.lowercased) }) { [unowned self] reply in
-            var reader = ReplyReader()
-            for case .bulkString(let script) in ReplyValue(reply.span, reader: &reader)?.elements ?? [] { router.group.scripts.found(script) }
+            for case .bulkString(let script) in ReplyValue(reply.span)?.elements ?? [] { router.group.scripts.found(script) }
             isAsking = false
         }
         return isAsking

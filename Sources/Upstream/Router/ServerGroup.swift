@@ -100,7 +100,6 @@ public final class ServerGroup: MasterWaiter {
 
     // MARK: Who speaks for all
 
-    /// The pools of all masters.
     var servers: [UpstreamPool] { pools(map.masters) }
     /// The same, with the pool of a cluster behind routes in place of its masters.
     var members: [UpstreamPool] { pools(map.routes?.pools ?? map.masters) }

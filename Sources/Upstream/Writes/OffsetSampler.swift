@@ -42,7 +42,6 @@ final class OffsetSampler: InternalClient {
     }
 
     func requestsReturned(_ requests: [ReturnedRequest], replyHasBegun: Bool, from link: SharedLink) {}
-    func readsHandedOver(_ reads: [ReturnedRequest], from link: SharedLink) {}
     var replyTaking: ReplyTaking { .singly }
     var heldBytes: Int { 0 }
 }

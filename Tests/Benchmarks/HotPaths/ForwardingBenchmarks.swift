@@ -157,7 +157,10 @@ enum ForwardingBenchmarks {
                 for index in 0..<50 {
                     request.withUnsafeBytes { ledger.append(RequestLedger.Owner(slot: UInt32(index % owners), generation: 1), $0) }
                 }
-                for _ in 0..<50 { keep(Int(ledger.removeFirst()?.slot ?? 0)) }
+                for _ in 0..<50 {
+                    keep(Int(ledger.next?.slot ?? 0))
+                    _ = ledger.completeFirst()
+                }
             }
         }
     }
