@@ -11,7 +11,7 @@ import Testing
         func option(_ name: Int32) -> Int32 {
             var value: Int32 = 0
             var length = socklen_t(MemoryLayout<Int32>.size)
-            #expect(getsockopt(listening.descriptor, Int32(IPPROTO_TCP), name, &value, &length) == 0)
+            #expect(getsockopt(listening.fd, Int32(IPPROTO_TCP), name, &value, &length) == 0)
             return value
         }
         let idleSeconds = option(TCP_KEEPIDLE)
