@@ -1,5 +1,3 @@
-import Bytes
-
 /// Names of keys, and beginnings of names.
 struct KeyPatterns: Sendable, Hashable {
     private struct Pattern: Sendable, Hashable {

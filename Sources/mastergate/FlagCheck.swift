@@ -1,4 +1,3 @@
-import ArgumentParser
 import Settings
 
 /// Looks for unknown flags before the command line is parsed. ArgumentParser would take the value of an unknown flag for an

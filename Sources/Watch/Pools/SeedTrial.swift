@@ -1,5 +1,4 @@
 import Bytes
-import Certificates
 import Diagnosis
 import EventLoop
 import RESP
