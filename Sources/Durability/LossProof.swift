@@ -13,6 +13,8 @@ public struct LossProof {
         public var sample: ReplicationHistory.Sample
         public var isLoading = false
         public var hasReplica = false
+        /// Whether this instance keeps the replicas from it, so that no other can confirm a write there.
+        public var isFenced = false
         public var hasAppendOnlyFile = false
         /// Whether a restart keeps the offset of its data, as that from a snapshot does since Redis 7.
         public var keepsOffset = false
@@ -63,8 +65,8 @@ public struct LossProof {
         }
         // An append-only file may have recorded the removal of all keys, which a lagging replica has missed.
         if master.sample.hasStartedEmpty == true { return server.sample.hasKeys && (isWhole || !master.hasAppendOnlyFile) }
-        // A replica that this instance has not followed may be older than the master's snapshot.
-        if position.isWitnessed, master.keepsOffset || master.ranBesidePredecessor && isWhole { return true }
+        // A replica that this instance has not followed, or that tells no offset, may be older than the master's snapshot.
+        if position.isWitnessed, offset > 0, master.keepsOffset || master.ranBesidePredecessor && isWhole { return true }
         guard let own = master.markers, let theirs = server.markers else { return false }
         // Markers are removed only at a master that has a replica.
         let countsMissing = isWhole && position.isWitnessed && !master.hasReplica && !master.hasEvicted

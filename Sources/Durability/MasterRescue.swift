@@ -49,6 +49,8 @@ public struct MasterRescue: ~Copyable {
     private var attempt: Attempt?
     /// When it was last certain that no other master is in use.
     private var certainAt = Int.min / 2
+    /// When the position has last moved, in monotonic milliseconds.
+    public private(set) var advancedAt = Int.min
     /// Whether nothing has been confirmed since the last rescue. Two instances with different positions must not undo each other for ever.
     private var hasJustRescued = false
 
@@ -81,6 +83,7 @@ public struct MasterRescue: ~Copyable {
     /// Records that clients may have been told of the writes before `offset`, at the master that is served.
     public mutating func streamAdvanced(to offset: UInt64, of streamID: String, now: Int) {
         guard offset > 0 else { return }
+        if position?.streamID != streamID || offset > position?.offset ?? 0 { advancedAt = now }
         position = position ?? ConfirmedPosition(offset, of: streamID)
         position?.advance(to: offset, of: streamID)
         position?.isWitnessed = true
@@ -97,6 +100,9 @@ public struct MasterRescue: ~Copyable {
     /// - Parameter servers: the other servers that could be promoted.
     public mutating func masterReported(_ master: LossProof.Master, servers: Set<Endpoint>, limitMilliseconds: Int, now: Int) -> Action {
         guard let position else { return .serve }
+        var master = master
+        // The uptime is in whole seconds, so a later report of the same process may not show this any more.
+        if let former = attempt?.master, former.sample.id == master.sample.id, former.ranBesidePredecessor { master.ranBesidePredecessor = true }
         let proof = LossProof(position: position, master: master)
         guard !proof.isMasterWhole else {
             masterAccepted()
@@ -150,7 +156,7 @@ public struct MasterRescue: ~Copyable {
         certainAt = max(certainAt, master.isLoading ? now : master.writableSince ?? now)
         guard now - certainAt <= Self.unseenMillisecondsMax else { return true }
         // With a replica, another instance may have given up, and confirmed writes there.
-        if !master.hasReplica { certainAt = now }
+        if !master.hasReplica || master.isFenced { certainAt = now }
         return false
     }
 

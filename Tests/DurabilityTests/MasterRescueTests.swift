@@ -135,6 +135,30 @@ import Testing
         #expect(Instance().meets("b", from: ("a", 50), at: 60_000) { $0.writableSince = nil } == .hold)
     }
 
+    @Test("a replica is no sign of use while the master is fenced", arguments: [false, true]) func fencedMaster(isFenced: Bool) {
+        let instance = Instance()
+        let actions = [1000, 4000, 7000].map { now in
+            instance.meets("b", from: ("a", 50), at: now) {
+                $0.writableSince = 0
+                $0.hasReplica = true
+                $0.isFenced = isFenced
+            }
+        }
+        #expect((actions.last == .hold) == isFenced)
+    }
+
+    @Test("a server that tells no offset has no proof") func hiddenOffset() {
+        let instance = Instance()
+        _ = instance.meets("b", from: nil) { $0.keepsOffset = true }
+        #expect(instance.prefers(1) && !instance.prefers(0))
+    }
+
+    @Test("a proof by the uptime outlasts its rounding") func roundedUptime() {
+        let instance = Instance()
+        #expect(instance.meets("b", from: nil) { $0.ranBesidePredecessor = true } == .hold && instance.prefers(100))
+        #expect(instance.meets("b", from: nil) == .hold && instance.prefers(100))
+    }
+
     @Test("an instance does not undo the rescue of another") func severalInstances() {
         let instance = Instance()
         #expect(instance.meets("b", from: ("a", 50)) == .hold && instance.prefers(100))

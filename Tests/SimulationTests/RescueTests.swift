@@ -199,6 +199,22 @@ import Testing
         }
     }
 
+    @Test("a master that has restarted while it was refused is checked before it gets a write") func restartWhileRefused() throws {
+        try World.run { world in
+            let master = world.servers[0]
+            world.flags["sentinel-on-quorum-loss"] = "refuse"
+            for server in world.servers { server.fullSyncMilliseconds = 60_000 }
+            let scene = try Scene(world)
+            for sentinel in world.sentinels { sentinel.crash() }
+            try #require(world.timeline.run(atMost: 10_000) { !scene.proxy.pool.context.routes.isOpen })
+            master.restart()
+            world.timeline.run(for: 500)
+            for sentinel in world.sentinels { sentinel.restart() }
+            #expect(scene.write(within: 8000) !== master)
+            #expect(world.rightMaster?.data.lists["list"] == scene.client.acknowledged && scene.client.acknowledged.count == 2)
+        }
+    }
+
     @Test("a reload to sentinels that do not answer is refused, and the watch stays") func deadSentinels() throws {
         try World.run { world in
             let scene = try Scene(world)

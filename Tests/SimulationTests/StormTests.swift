@@ -14,8 +14,11 @@ import Testing
     private static let seedThatReplacesSentinel: UInt64 = 67
     /// Each has a rare order of events: a login at a loop without links after a partition, a restart behind a partition, logins at a frozen
     /// master, and writes that await a replica for longer than their caller, on the link and behind it. Two more have such
-    /// writes in a hold that begins meanwhile, and at a master that was just promoted. In the last, the sentinels stop listing a rescuer.
-    private static let rareSeeds: [UInt64] = [45, 52, 679_350_542, 918_274_018, 520_000_104, 290_797_948, 290_798_490, 598_982_215]
+    /// writes in a hold that begins meanwhile, and at a master that was just promoted. In the others a rescue is hindered: the sentinels
+    /// stop listing the rescuer, are set up anew, or give the rescuer another stale master.
+    private static let rareSeeds: [UInt64] = [
+        45, 52, 679_350_542, 918_274_018, 520_000_104, 290_797_948, 290_798_490, 598_982_215, 598_982_149, 290_798_251,
+    ]
     private static let hasEveryOutcome = seeds.lowerBound == 0 && seeds.count >= 40
 
     @Test("clients are told the truth, and once all is healthy the right master is served without a hold") func storms() throws {

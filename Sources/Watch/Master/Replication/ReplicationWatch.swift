@@ -127,6 +127,9 @@ package final class ReplicationWatch {
             default: break
             }
             goodReplicasDueAt = now + limit / 4 * 3
+        } else if !confirms {
+            // Nobody has watched the master while its route was closed. With confirmed writes, each route waits anyway.
+            holdUntilIdentified()
         }
         (place, successor, isRetired) = (Place(address: address, serverName: serverName, generation: generation), nil, false)
         connect()
@@ -387,7 +390,7 @@ package final class ReplicationWatch {
         if isSuspect, !concerns.isBlind, let master {
             let applicant = MasterAdmission.Applicant(
                 endpoint: master, address: place.address, survey: survey, sample: sample, at: now,
-                formerReplicas: hasRestarted ? rounds.roster.inStep.members : [])
+                formerReplicas: hasRestarted ? rounds.roster.inStep.members : [], hasPredecessor: !isSameServer)
             guard admission.admits(applicant, holdMilliseconds: limit) else { return ask(after: MasterAdmission.pauseMilliseconds) }
         }
         guard !survey.isLoading else { return ask(after: context.settings.redis.probeIntervalMilliseconds) }

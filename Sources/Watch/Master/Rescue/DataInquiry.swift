@@ -20,11 +20,14 @@ final class DataInquiry {
         case answered(Testimony)
         case silent
         case gone
+
+        var testimony: Testimony? { if case .answered(let testimony) = self { testimony } else { nil } }
     }
 
     private unowned let context: WatchContext
     private var interest: ServerInterest?
     private var askedAt = Int.min / 2
+    private var script: ScriptedQuestions.Script = []
     /// The replies of the round in flight; nil until the first has come.
     private var draft: Testimony?
 
@@ -40,7 +43,10 @@ final class DataInquiry {
             case .lost(let failure):
                 draft = nil
                 handler(failure.kind == .timedOut || interest?.observer.isOverdue == true ? .silent : .gone)
-            case .interrupted: draft = nil
+            case .interrupted:
+                // A change of role ends the connection. The observer asks again, but sends commands only once.
+                draft = nil
+                interest?.commands = script
             }
         }
     }
@@ -56,7 +62,7 @@ final class DataInquiry {
         guard let interest, !interest.isWaiting, context.loop.nowMilliseconds - askedAt >= milliseconds else { return }
         askedAt = context.loop.nowMilliseconds
         // A replica of a cluster would redirect the reads.
-        var script = permitTag.isEmpty ? [] : [ScriptedQuestions.line("READONLY")]
+        script = permitTag.isEmpty ? [] : [ScriptedQuestions.line("READONLY")]
         script.append(
             ScriptedQuestions.line("EXISTS", RestorePermit.key(tag: permitTag)) { [weak self] in
                 self?.draft = Testimony(allowsRestore: RestorePermit.isGiven(by: $0))

@@ -19,6 +19,8 @@ final class MasterAdmission {
         let at: Int
         /// The replicas that were in step before it restarted. Sentinels do not list those with `replica-announced no`.
         let formerReplicas: [Endpoint]
+        /// Whether the last master was another server.
+        let hasPredecessor: Bool
     }
 
     /// With confirmed writes, a rescue may outlast `failover.hold`: an error is better than a loss. A failed election takes 10 s.
@@ -173,11 +175,14 @@ final class MasterAdmission {
         var report = LossProof.Master(master.sample)
         report.isLoading = survey.isLoading
         report.hasReplica = survey.replication?.replicas.isEmpty == false
+        report.isFenced = attempt?.isFenced(master.address) ?? false
         report.hasAppendOnlyFile = survey.number("aof_enabled:") == 1
         // The uptime is in whole seconds.
         let startedAt = survey.number("uptime_in_seconds:").map { now - (min(max(0, $0), 1 << 32) + 1) * 1000 } ?? .min
         report.keepsOffset = !report.hasAppendOnlyFile && survey.majorVersion >= 7
-        report.ranBesidePredecessor = startedAt <= replacer.predecessorBackedAt && startedAt > .min
+        // Sentinels that have been set up anew back no predecessor, although its replicas still confirm writes.
+        let predecessorServedAt = max(replacer.predecessorBackedAt, master.hasPredecessor ? rescue.advancedAt : .min)
+        report.ranBesidePredecessor = startedAt <= predecessorServedAt && startedAt > .min
         report.writableSince = survey.isUntouched ? nil : max(startedAt, replacer.predecessorBackedAt)
         report.markers = told?.markers
         report.awaitsMarkers = confirms && told?.areMarkersPostponed != false
@@ -197,10 +202,9 @@ final class MasterAdmission {
 
     private func observed(_ server: Endpoint, _ event: DataInquiry.Event) {
         guard server != context.replication.master else {
-            if case .answered(let told) = event { testimony = told }
+            testimony = event.testimony ?? testimony
             return
         }
-        let formerHolders = rescue.holders
         let answer = answer(for: event)
         switch (answer, event) {
         case (.told(let data), .answered(let told)):
@@ -209,7 +213,7 @@ final class MasterAdmission {
         default: search?.serverReported(server, nil, linkDownSeconds: nil)
         }
         rescue.serverAnswered(server, answer)
-        if rescue.holders != formerHolders, let applicant, now - applicant.at < Self.trustMilliseconds { replace(applicant) }
+        if let applicant, now - applicant.at < Self.trustMilliseconds { replace(applicant) }
     }
 
     private func answer(for event: DataInquiry.Event) -> MasterRescue.Answer {

@@ -16,6 +16,8 @@ final class RescueAttempt {
     private unowned let context: WatchContext
     private var inquiries: [Endpoint: DataInquiry] = [:]
     private var fences: [SocketAddress: SyncFence] = [:]
+    /// What each server has last told of its role.
+    private var roles: [Endpoint: ReplicationReport] = [:]
     private var nextRequestAt = 0
     /// The first master that was shown to lack writes, and when.
     private(set) var stale: (master: Endpoint, at: Int)?
@@ -23,6 +25,8 @@ final class RescueAttempt {
     init(_ context: WatchContext) { self.context = context }
 
     private var now: Int { context.loop.nowMilliseconds }
+
+    func isFenced(_ address: SocketAddress) -> Bool { fences[address]?.isRefused == false }
 
     func close() {
         for inquiry in exchange(&inquiries, with: [:]).values { inquiry.close() }
@@ -37,7 +41,12 @@ final class RescueAttempt {
         let permitTag = replacer.commonTag(at: context) ?? ""
         let markerTag = context.settings.redis.writes.areConfirmed ? context.replication.markerTag : nil
         for server in servers {
-            inquiries[server] = inquiries[server] ?? DataInquiry(context, server) { handler(server, $0) }
+            inquiries[server] =
+                inquiries[server]
+                ?? DataInquiry(context, server) { [weak self] event in
+                    self?.roles[server] = event.testimony?.information.replication
+                    handler(server, event)
+                }
             inquiries[server]?.ask(atMostEvery: pause, permitTag: permitTag, markerTag: markerTag)
         }
     }
@@ -49,7 +58,8 @@ final class RescueAttempt {
         _ master: MasterAdmission.Applicant, byOneOf holders: [Endpoint], haveAllReported: Bool, isLate: Bool, through replacer: any MasterReplacer,
         refused: @escaping (ServerFailure) -> Void
     ) {
-        if fences[master.address] == nil { fences[master.address] = SyncFence(context, master: master.endpoint, at: master.address) }
+        fence(master.endpoint, at: master.address)
+        fenceSources(of: holders)
         for fence in fences.values { fence.extend() }
         if stale == nil {
             stale = (master.endpoint, now)
@@ -63,6 +73,17 @@ final class RescueAttempt {
             guard let self, let refusal else { return }
             nextRequestAt = now + Self.retryMilliseconds
             refused(refusal)
+        }
+    }
+
+    private func fence(_ master: Endpoint, at address: SocketAddress) {
+        fences[address] = fences[address] ?? SyncFence(context, master: master, at: address)
+    }
+
+    /// Somebody else's failover may give the holders another master that lacks the writes, before this instance has adopted it.
+    private func fenceSources(of holders: [Endpoint]) {
+        for source in holders.compactMap({ roles[$0]?.master }) where roles[source]?.isMaster == true && !holders.contains(source) {
+            if let address = context.observers[source]?.address { fence(source, at: address) }
         }
     }
 }

@@ -16,7 +16,8 @@ final class SyncFence {
     private var connection: ServerConnection<ScriptedQuestions>?
     private var renewal: LoopTimer?
     private var standsUntil = 0
-    private var hasWarned = false
+    /// Whether the master has refused a part of the fence.
+    private(set) var isRefused = false
 
     init(_ context: WatchContext, master: Endpoint, at address: SocketAddress) {
         self.context = context
@@ -52,7 +53,7 @@ final class SyncFence {
     }
 
     private func warn(of reply: ReplyValue) {
-        guard reply.isWithheld, let error = reply.errorText, !exchange(&hasWarned, with: true) else { return }
+        guard reply.isWithheld, let error = reply.errorText, !exchange(&isRefused, with: true) else { return }
         context.log.warning(
             "the replicas may copy the stale master: grant +client|kill +client|pause to redis.watch_user, or else to redis.user",
             metadata: ["master": "\(master)", "error": "\(error)"])
