@@ -58,7 +58,7 @@ public enum LostTransaction: Equatable {
     }
 
     static let queued = TransactionStep.queued
-    static let aborted = Array("-EXECABORT the master was lost before EXEC; nothing of the transaction was executed\r\n".utf8)
+    static let aborted = Array("-EXECABORT the master was lost, or held for too long, before EXEC; nothing of the transaction was executed\r\n".utf8)
     private static let refused = Array("-EXECABORT the transaction was refused at its MULTI; nothing of it was executed\r\n".utf8)
     /// The reply to an EXEC whose keys may have changed while nobody watched.
     public static func replyAfterLostWatch(protocolVersion: Int) -> [UInt8] { Array((protocolVersion == 3 ? "_\r\n" : "*-1\r\n").utf8) }

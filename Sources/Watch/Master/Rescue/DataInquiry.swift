@@ -59,8 +59,6 @@ final class DataInquiry {
     ///   - permitTag: the hash tag of the ``RestorePermit``.
     ///   - markerTag: that of the markers; nil if there are none.
     func ask(atMostEvery milliseconds: Int, permitTag: String, markerTag: String?) {
-        guard let interest, !interest.isWaiting, context.loop.nowMilliseconds - askedAt >= milliseconds else { return }
-        askedAt = context.loop.nowMilliseconds
         // A replica of a cluster would redirect the reads.
         script = permitTag.isEmpty ? [] : [ScriptedQuestions.line("READONLY")]
         script.append(
@@ -70,6 +68,12 @@ final class DataInquiry {
         if let markerTag {
             script.append(({ [weak self] in self?.markersRead($0) }, [OwnCommand.spelled("EVAL_RO")] + MarkerTimes.arguments(tag: markerTag)))
         }
+        askAgain(atMostEvery: milliseconds)
+    }
+
+    func askAgain(atMostEvery milliseconds: Int) {
+        guard let interest, !interest.isWaiting, context.loop.nowMilliseconds - askedAt >= milliseconds else { return }
+        askedAt = context.loop.nowMilliseconds
         interest.commands = script
         interest.ask()
     }

@@ -7,7 +7,7 @@ import Servers
 
 /// Withholds its clearance until a master has shown its data, and carries out what ``MasterRescue`` decides (`failover.empty_master: replace`).
 ///
-/// The master's reports drive it, so all its traffic ends when they do.
+/// The master's reports drive it. Without them, it only keeps the holders from copying a stale master, and only until the rescue's time limit.
 final class MasterAdmission {
     /// A master that is not served yet.
     struct Applicant {
@@ -138,7 +138,7 @@ final class MasterAdmission {
         case .hold:
             applicant = master
             admittedTerm = nil
-            attempt = attempt ?? RescueAttempt(context)
+            attempt = attempt ?? RescueAttempt(context, limitMilliseconds: limit)
             attempt?.ask(others.union([master.endpoint]), isLoading: report.isLoading, of: replacer) { [unowned self] in observed($0, $1) }
             replace(master)
             return false
@@ -213,6 +213,7 @@ final class MasterAdmission {
         default: search?.serverReported(server, nil, linkDownSeconds: nil)
         }
         rescue.serverAnswered(server, answer)
+        attempt?.fenceSources(of: rescue.holders)
         if let applicant, now - applicant.at < Self.trustMilliseconds { replace(applicant) }
     }
 

@@ -12,23 +12,32 @@ final class RescueAttempt {
     private static let requestPauseMilliseconds = 1000
     /// The same after a refusal.
     private static let retryMilliseconds = 50
+    /// How often the servers are asked whom they follow, once a loss is shown.
+    private static let vigilMilliseconds = 100
 
     private unowned let context: WatchContext
     private var inquiries: [Endpoint: DataInquiry] = [:]
     private var fences: [SocketAddress: SyncFence] = [:]
     /// What each server has last told of its role.
     private var roles: [Endpoint: ReplicationReport] = [:]
+    private let limitMilliseconds: Int
+    /// Goes on asking while no master reports, as when the route is closed.
+    private var vigil: LoopTimer?
     private var nextRequestAt = 0
     /// The first master that was shown to lack writes, and when.
     private(set) var stale: (master: Endpoint, at: Int)?
 
-    init(_ context: WatchContext) { self.context = context }
+    init(_ context: WatchContext, limitMilliseconds: Int) {
+        self.context = context
+        self.limitMilliseconds = limitMilliseconds
+    }
 
     private var now: Int { context.loop.nowMilliseconds }
 
     func isFenced(_ address: SocketAddress) -> Bool { fences[address]?.isRefused == false }
 
     func close() {
+        vigil = nil
         for inquiry in exchange(&inquiries, with: [:]).values { inquiry.close() }
         for fence in exchange(&fences, with: [:]).values { fence.close() }
     }
@@ -59,10 +68,10 @@ final class RescueAttempt {
         refused: @escaping (ServerFailure) -> Void
     ) {
         fence(master.endpoint, at: master.address)
-        fenceSources(of: holders)
         for fence in fences.values { fence.extend() }
         if stale == nil {
             stale = (master.endpoint, now)
+            vigil = LoopTimer(context.loop, milliseconds: Self.vigilMilliseconds, repeating: true) { [weak self] in self?.keepVigil() }
             context.log.warning(
                 "the master lacks writes that another server has, and is being replaced (failover.empty_master); \(RescueOutcome.restoreHint)",
                 metadata: ["master": "\(master.endpoint)", "writes_at": "\(holders.map(\.description).joined(separator: ", "))"])
@@ -76,14 +85,21 @@ final class RescueAttempt {
         }
     }
 
-    private func fence(_ master: Endpoint, at address: SocketAddress) {
-        fences[address] = fences[address] ?? SyncFence(context, master: master, at: address)
-    }
-
     /// Somebody else's failover may give the holders another master that lacks the writes, before this instance has adopted it.
-    private func fenceSources(of holders: [Endpoint]) {
+    func fenceSources(of holders: [Endpoint]) {
+        guard stale != nil else { return }
         for source in holders.compactMap({ roles[$0]?.master }) where roles[source]?.isMaster == true && !holders.contains(source) {
             if let address = context.observers[source]?.address { fence(source, at: address) }
         }
+    }
+
+    private func fence(_ master: Endpoint, at address: SocketAddress) {
+        fences[address] = fences[address] ?? SyncFence(context, master: master, at: address)
+        fences[address]?.extend()
+    }
+
+    private func keepVigil() {
+        if now - (stale?.at ?? now) >= limitMilliseconds { vigil = nil }
+        for inquiry in inquiries.values { inquiry.askAgain(atMostEvery: Self.vigilMilliseconds) }
     }
 }
