@@ -136,7 +136,7 @@ package struct Electorate: Sendable {
         let livingCount: Int =
             living.map { own in living.count { $0.servers == own.servers || !$0.servers.isDisjoint(with: own.servers) } }.max() ?? 0
         let demands = demands(seeds, now: now)
-        let needsPeers = livingReports.contains { $0.knownCount > 2 && $0.peers.contains { silent.contains($0.id) } }
+        let needsPeers = living.contains { $0.knownCount > 2 && $0.peers.contains { silent.contains($0.id) } }
         let areEnough = livingCount == 1 ? demands == [1, 1] && !needsPeers : livingCount >= Self.lowerMedian(demands)
         if areEnough { forget(silent) }
     }

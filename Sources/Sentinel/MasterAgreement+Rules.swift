@@ -1,6 +1,5 @@
 import Bytes
 
-/// The rules of ``MasterAgreement``.
 extension MasterAgreement {
     /// Most candidates asked at a time, since a lying sentinel may name several.
     private static let probesMax = 4
@@ -11,10 +10,12 @@ extension MasterAgreement {
     /// Returns whether `epoch` is plausible: at most a little ahead of the epoch that a majority has reached. Silent sentinels
     /// count with their last answer.
     func isWithinReach(_ epoch: UInt64) -> Bool {
-        let epochs = reports.values.compactMap(\.claim?.epoch).sorted(by: >)
-        guard let reached = epochs.count >= majority ? epochs[majority - 1] : adopted?.epoch else { return true }
+        guard let reached = reachedByMajority(reports.values.compactMap(\.claim?.epoch)) ?? adopted?.epoch else { return true }
         return epoch <= reached || epoch - reached <= Self.epochLeapMax
     }
+
+    /// Returns the highest value that a majority has reached; nil if there are too few values.
+    func reachedByMajority<Value: Comparable>(_ values: [Value]) -> Value? { values.sorted(by: >).dropFirst(majority - 1).first }
 
     mutating func decide(_ now: Int) -> [Action] {
         var actions = quorumChange(now) + newContradictions(now)
@@ -79,9 +80,7 @@ extension MasterAgreement {
         let lifted = claims.filter { $0.endpoint == adopted.endpoint }.map { atEpochOfMajority($0, claims) }.max { $0.epoch < $1.epoch }
         if let lifted, lifted.epoch > adopted.epoch, claims.count(where: { $0.endpoint == lifted.endpoint }) >= majority { result.append(lifted) }
         // A suspended master whose successor was forgotten, and which is named again, must confirm like any other.
-        if let (claim, votes) = mostNamed(claims.filter { $0.epoch == adopted.epoch }), votes >= majority,
-            claim.endpoint != adopted.endpoint || isSuspended
-        {
+        if let claim = claimOfMajority(claims), claim.epoch == adopted.epoch, claim.endpoint != adopted.endpoint || isSuspended {
             result.append(claim)
         }
         if let claim = lowerEpochCandidate(claims, adopted, now) { result.append(claim) }
@@ -101,19 +100,16 @@ extension MasterAgreement {
     /// Returns whether at least as many sentinels name another server in the same epoch. It may not be known yet: a liar that names no other
     /// server of the group can delay that. Later epochs count too until a master is adopted, for the same reason.
     private func isOutvoted(_ claim: MasterClaim, _ answers: [Report]) -> Bool {
-        var rivals: [Endpoint: Int] = [:]
-        for rival in answers.compactMap(\.claim) where rival.epoch == claim.epoch || adopted == nil && rival.epoch > claim.epoch {
-            rivals[rival.endpoint, default: 0] += 1
-        }
+        let rivals: [MasterClaim] = answers.compactMap(\.claim).filter { adopted == nil ? $0.epoch >= claim.epoch : $0.epoch == claim.epoch }
         let supporters = answers.count { $0.claim?.endpoint == claim.endpoint && $0.claim?.epoch ?? 0 >= claim.epoch }
-        return rivals.contains { $0.key != claim.endpoint && $0.value >= supporters }
+        return Dictionary(grouping: rivals, by: \.endpoint).contains { $0.key != claim.endpoint && $0.value.count >= supporters }
     }
 
     /// Returns the claim with the highest epoch that a majority confirms for its server, so that one sentinel cannot raise it;
     /// unchanged if no majority names the server.
     private func atEpochOfMajority(_ claim: MasterClaim, _ claims: [MasterClaim]) -> MasterClaim {
-        let epochs = claims.filter { $0.endpoint == claim.endpoint }.map(\.epoch).sorted(by: >)
-        return epochs.count >= majority ? MasterClaim(claim.endpoint, epoch: epochs[majority - 1]) : claim
+        let epochs: [UInt64] = claims.filter { $0.endpoint == claim.endpoint }.map(\.epoch)
+        return MasterClaim(claim.endpoint, epoch: reachedByMajority(epochs) ?? claim.epoch)
     }
 
     /// Returns whether a majority currently names the server of `claim`. This decides if the server cannot say itself that it is
@@ -140,7 +136,7 @@ extension MasterAgreement {
     /// same server, or the adopted server must have said that it is not a master.
     private mutating func lowerEpochCandidate(_ claims: [MasterClaim], _ adopted: MasterClaim, _ now: Int) -> MasterClaim? {
         let isEpochNamed = claims.contains { $0.epoch >= adopted.epoch }
-        guard let (claim, votes) = mostNamed(claims), votes >= majority, claim.epoch < adopted.epoch,
+        guard let claim = claimOfMajority(claims), claim.epoch < adopted.epoch,
             !isEpochNamed || hasAbdicated || claim.endpoint == adopted.endpoint
         else {
             lowerClaim = nil
@@ -151,11 +147,7 @@ extension MasterAgreement {
         return claim
     }
 
-    private func mostNamed(_ claims: [MasterClaim]) -> (claim: MasterClaim, votes: Int)? {
-        var votes: [MasterClaim: Int] = [:]
-        for claim in claims { votes[claim, default: 0] += 1 }
-        return votes.max { $0.value < $1.value }.map { ($0.key, $0.value) }
-    }
+    private func claimOfMajority(_ claims: [MasterClaim]) -> MasterClaim? { claims.first { votes($0, claims) >= majority } }
 
     func fresh(_ now: Int) -> [Report] {
         reports.values.filter { now - $0.at <= timing.freshnessMilliseconds }

@@ -110,9 +110,6 @@ package struct MasterAgreement: Sendable {
 
     package var freshnessMilliseconds: Int { timing.freshnessMilliseconds }
 
-    /// Number of known sentinels.
-    package var knownCount: Int { known.count }
-
     /// Returns the number of sentinels that recently named the adopted master.
     package func agreeingCount(now: Int) -> Int {
         fresh(now).count { $0.claim?.endpoint == adopted?.endpoint && adopted != nil }
@@ -167,8 +164,7 @@ package struct MasterAgreement: Sendable {
     /// majority has.
     package var confirmedAt: Int? {
         guard let adopted, !known.isEmpty else { return nil }
-        let times = reports.values.filter { $0.claim?.endpoint == adopted.endpoint }.map(\.askedAt).sorted(by: >)
-        return times.count >= majority ? times[majority - 1] : nil
+        return reachedByMajority(reports.values.filter { $0.claim?.endpoint == adopted.endpoint }.map(\.askedAt))
     }
 
     /// Records the answer to a ``Action/probe(_:)``; `isMaster` is also false if there was no answer.

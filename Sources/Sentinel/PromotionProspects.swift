@@ -11,20 +11,18 @@ package struct PromotionProspects: Sendable {
         case confirmed
     }
 
-    private var reports: [SentinelID: (report: SentinelReport, askedAt: Int)] = [:]
+    /// An outsider is a sentinel that the others do not know.
+    private var reports: [SentinelID: (report: SentinelReport, askedAt: Int, isOutsider: Bool)] = [:]
     /// For each of those, whether it would consider the replicas that have answered it. It can list hundreds, so they are not searched.
     private var eligibility: [SentinelID: [Endpoint: Bool]] = [:]
-    /// The sentinels that the others do not know.
-    private var outsiders: Set<SentinelID> = []
     /// The sentinels that have ever reported, as long as others list them.
     private var heard: Set<SentinelID> = []
 
     package init() {}
 
     package mutating func reported(_ report: SentinelReport, by sentinel: SentinelID, askedAt: Int, isOutsider: Bool = false) {
-        reports[sentinel] = (report, askedAt)
+        reports[sentinel] = (report, askedAt, isOutsider)
         eligibility[sentinel] = Dictionary(report.replicas.filter(\.isIdentified).map { ($0.endpoint, $0.mayBePromoted) }) { $0 || $1 }
-        if isOutsider { outsiders.insert(sentinel) } else { outsiders.remove(sentinel) }
         heard.insert(sentinel)
         heard = heard.filter { id in reports[id] != nil || reports.values.contains { $0.report.peers.contains { $0.id == id } } }
     }
@@ -32,7 +30,6 @@ package struct PromotionProspects: Sendable {
     package mutating func forget(before time: Int) {
         reports = reports.filter { $0.value.askedAt >= time }
         eligibility = eligibility.filter { [reports] in reports[$0.key] != nil }
-        outsiders.formIntersection(reports.keys)
     }
 
     /// Returns whether any sentinel would consider `server`; nil if none has had an answer from it.
@@ -88,7 +85,7 @@ package struct PromotionProspects: Sendable {
         }
     }
 
-    private var members: [(report: SentinelReport, askedAt: Int)] { reports.filter { !outsiders.contains($0.key) }.map(\.value) }
+    private var members: [(report: SentinelReport, askedAt: Int, isOutsider: Bool)] { reports.filter { !$0.value.isOutsider }.map(\.value) }
 
     /// Returns the sentinels that may be asked to replace `master` now, because they would choose one of `successors`.
     ///
@@ -103,7 +100,7 @@ package struct PromotionProspects: Sendable {
     ///   - successors: nil for any server.
     ///   - reach: what must be known of the sentinels' connections to the successor.
     package func leaders(replacing master: MasterClaim, byOneOf successors: Set<Endpoint>?, reach: Reach = .any) -> Set<SentinelID> {
-        let claims = reports.filter { !outsiders.contains($0.key) }.values.compactMap(\.report.claim)
+        let claims: [MasterClaim] = members.compactMap(\.report.claim)
         guard !claims.contains(where: { $0.epoch > master.epoch && $0.endpoint != master.endpoint }) else { return [] }
         let informed = reports.mapValues(\.report).filter { $1.monitored == master.endpoint && $1.claim?.epoch ?? 0 >= master.epoch }
         guard !informed.values.contains(where: { $0.isFailingOver }) else { return [] }

@@ -59,9 +59,7 @@ package struct SentinelAnswers {
         // Libraries know these words of a sentinel, and go on.
         case "AUTH" where !needsPassword && arguments.count == 2:
             say(.error("ERR AUTH <password> called without any password configured for the default user. See listen.sentinel_password"), &output)
-        case "AUTH":
-            let reply = logIn(arguments.last, isPassword)
-            say(reply, &output)
+        case "AUTH": say(logIn(arguments.last, isPassword), &output)
         case _ where !isAuthenticated: say(.error("NOAUTH Authentication required."), &output)
         case "SUBSCRIBE", "PSUBSCRIBE", "UNSUBSCRIBE", "PUNSUBSCRIBE": change(name, Array(arguments.dropFirst()), &output)
         case "PING" where isSubscribed && protocolVersion == 2:
@@ -70,9 +68,7 @@ package struct SentinelAnswers {
         case "SENTINEL": say(sentinel(Array(words.dropFirst()), masters()), &output)
         case "ROLE": say(.array([Self.text("sentinel"), .array(masters().map { Self.text($0.name) })]), &output)
         case "INFO": say(Self.text(information(masters())), &output)
-        case "CLIENT":
-            let reply = client(words.dropFirst().first ?? "", arguments)
-            say(reply, &output)
+        case "CLIENT": say(client(words.dropFirst().first ?? "", arguments), &output)
         case "SELECT": say(.simpleString("OK"), &output)
         // redis-cli sends this before its first prompt.
         case "COMMAND": say(words.dropFirst().first?.uppercased() == "COUNT" ? .integer(0) : .array([]), &output)

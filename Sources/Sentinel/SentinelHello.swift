@@ -48,7 +48,7 @@ package struct HelloSession: ~Copyable {
         var hellos: [SentinelHello] = []
         var refusal: String?
         while let reply = try replies.next() {
-            if case .error(let text) = reply { refusal = ErrorText.withoutArguments(text) }
+            refusal = reply.errorText ?? refusal
             guard let parts = reply.elements, parts.count == 3, parts[0].text == "message", let hello = parts[2].text.flatMap(SentinelHello.init)
             else { continue }
             hellos.append(hello)

@@ -20,8 +20,8 @@ package struct SentinelQuerySession: ~Copyable {
         case refused(String)
         /// The result of ``SentinelQuerySession/failOver(_:)``: nil if a failover has begun, otherwise the sentinel's error.
         case failoverAnswered(refusal: String?)
-        /// The result of ``SentinelQuerySession/askForTilt()``. A sentinel that refuses INFO counts as not in TILT mode.
-        case tiltAnswered(isInTilt: Bool)
+        /// The result of ``SentinelQuerySession/askForTilt()``. Nil if the sentinel refuses INFO.
+        case tiltAnswered(isInTilt: Bool?)
         /// All masters that it monitors. Reported if it does not know one that it was asked about.
         case monitors([String])
         /// The reply to one of the commands of ``SentinelQuerySession/send(_:)``.
@@ -50,8 +50,6 @@ package struct SentinelQuerySession: ~Copyable {
     private var collected: [ReplyValue] = []
     /// The masters to ask about when the queries in flight are answered.
     private var dueNames: Set<String> = []
-    /// Whether the sentinel has refused the last question about TILT mode.
-    package private(set) var isTiltWithheld = false
     /// Nil once it has been reported.
     private var identity: Identity? = Identity()
     private var hasAskedForMasters = false
@@ -125,17 +123,13 @@ package struct SentinelQuerySession: ~Copyable {
             guard !awaited.isEmpty else { continue }
             switch awaited.removeFirst() {
             case .ignored: break
-            case .authentication:
-                if case .error(let text) = reply { answers.append(.refused(ErrorText.withoutArguments(text))) }
+            case .authentication: if let text = reply.errorText { answers.append(.refused(text)) }
             case .runID: identity?.runID = reply.text
             case .processID: identity?.processID = ServerInformation(reply).identity.processID
             case .failover:
                 let refusal: String? = if case .error(let text) = reply { text } else { nil }
                 answers.append(.failoverAnswered(refusal: refusal))
-            case .tilt:
-                let isInTilt = ServerInformation(reply).isInTilt
-                isTiltWithheld = isInTilt == nil
-                answers.append(.tiltAnswered(isInTilt: isInTilt == true))
+            case .tilt: answers.append(.tiltAnswered(isInTilt: ServerInformation(reply).isInTilt))
             case .reply: answers.append(.replied(reply))
             case .masters: answers.append(.monitors((reply.elements ?? []).compactMap { $0.fields?["name"] }))
             case .reportPart: collected.append(reply)

@@ -20,7 +20,6 @@ package struct SentinelReport: Sendable, Equatable {
     package var claim: MasterClaim?
     /// The server that the flags are about. The leader of a failover keeps the former master here until the replicas follow the new one.
     package var monitored: Endpoint?
-    /// Whether the sentinel monitors this master.
     package var isMonitoring = true
 
     /// The sentinel's own view of the master: `master`, plus `s_down`, `o_down` and `failover_in_progress` if they apply.

@@ -44,7 +44,7 @@ package struct SentinelSubscriptionSession: ~Copyable {
                 runID = reply.text
                 continue
             }
-            if case .error(let text) = reply { notices.append(.refused(ErrorText.withoutArguments(text))) }
+            if let text = reply.errorText { notices.append(.refused(text)) }
             guard let parts = reply.elements, let kind = parts.first?.text else { continue }
             switch kind {
             case "message" where parts.count == 3:

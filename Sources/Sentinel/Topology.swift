@@ -27,9 +27,7 @@ package struct Topology: Sendable, Equatable {
         /// Why it cannot be used; nil if it can.
         package var problem: String? { isAnswering ? nil : (isRefusing ? ServerState.refusing : .unreachable).problem }
 
-        package init(
-            id: SentinelID, endpoint: Endpoint, isAnswering: Bool, isSubscribed: Bool, claim: MasterClaim?, lastEvent: String?
-        ) {
+        package init(id: SentinelID, endpoint: Endpoint, isAnswering: Bool, isSubscribed: Bool, claim: MasterClaim?, lastEvent: String?) {
             self.id = id
             self.endpoint = endpoint
             self.isAnswering = isAnswering

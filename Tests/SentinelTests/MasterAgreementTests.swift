@@ -276,7 +276,7 @@ import Testing
         #expect(watched.agreement.majority == 2)
         #expect(watched.agreement.agreeingCount(now: 0) == 3)
         #expect(watched.agreement.sentinelsBecameKnown([SentinelID("s1")], now: 0).isEmpty)
-        #expect(watched.agreement.knownCount == 1)
+        #expect(watched.agreement.known.count == 1)
         #expect(watched.agreement.majority == 1)
         #expect(watched.agreement.fresh(0).count == 1)
         #expect(watched.reports("s2", claim("b", 2)).isEmpty)

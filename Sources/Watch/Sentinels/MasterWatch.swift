@@ -196,7 +196,7 @@ final class MasterWatch: PublishingWatch, MasterFinder {
             sightings.reported(report, by: sentinel, askedAt: askedAt)
             isolation.sentinelReported(report, by: sentinel)
         }
-        if let master = topology.master, sightings.callDown(master.endpoint, majority: agreement.knownCount / 2 + 1) {
+        if let master = topology.master, sightings.callDown(master.endpoint, majority: agreement.known.count / 2 + 1) {
             monitor?.observer.calledDown()
         }
         if let milliseconds = report.downAfterMilliseconds { noticing.said(milliseconds, by: sentinel) }

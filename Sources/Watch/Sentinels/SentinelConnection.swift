@@ -234,8 +234,8 @@ final class SentinelConnection {
         case .failoverAnswered(let refusal): return failoverEnded(refusal.map { ServerFailure(reply: $0) })
         case .replied(let reply): return exchanges.received(reply)
         case .tiltAnswered(let isInTilt):
-            self.isInTilt = querySession.isTiltWithheld ? nil : isInTilt
-            return fitnessChecked(!isInTilt)
+            self.isInTilt = isInTilt
+            return fitnessChecked(isInTilt != true)
         case .refused(let text):
             if context.sentinelRefused(login, text) { return query?.reconnect() ?? () }
             isRefusing = true
