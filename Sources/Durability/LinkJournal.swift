@@ -324,10 +324,7 @@ public struct LinkJournal: ~Copyable {
         }
         let standIn = OwnCommand.encode(isExec ? "DISCARD" : "PING")
         output.append(standIn)
-        entries.append(
-            Entry(
-                role: .refusal(refusal, isExec: isExec), repliesLeft: 1, ownerBytes: byteCount,
-                sentBytes: standIn.count))
+        entries.append(Entry(role: .refusal(refusal, isExec: isExec), repliesLeft: 1, ownerBytes: byteCount, sentBytes: standIn.count))
     }
 
     private mutating func note(_ piece: RequestSorter.Piece, isHeld: Bool, hiding: Entry.Hiding) {

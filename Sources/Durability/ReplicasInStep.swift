@@ -20,15 +20,7 @@ public struct ReplicasInStep {
     }
 
     /// What is known of a replica that is silent.
-    public struct Evidence {
-        public var callsItselfMaster: Bool
-        public var backing: Backing
-
-        public init(callsItselfMaster: Bool, backing: Backing) {
-            self.callsItselfMaster = callsItselfMaster
-            self.backing = backing
-        }
-    }
+    public typealias Evidence = (callsItselfMaster: Bool, backing: Backing)
 
     public struct Round {
         /// The master's offset `at` the beginning.

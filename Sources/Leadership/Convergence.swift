@@ -107,10 +107,7 @@ package struct Convergence {
         let isFormer: Bool = endpoint == former
         let hasFormerRole: Bool = source == (isFormer ? .nobody : .formerMaster) && !followers.contains(endpoint)
         if hasFormerRole || isFormer && keepsClients && source == .master {
-            var since: Int = askedAt
-            if case .astray(let earlier, let time) = standing, earlier.id == testimony.id {
-                since = time
-            }
+            let since: Int = if case .astray(let earlier, let time) = standing, earlier.id == testimony.id { time } else { askedAt }
             members[endpoint] = .astray(testimony, since: since)
         } else {
             // A former master waits for no turn, and takes none from a replica.

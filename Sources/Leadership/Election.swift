@@ -23,7 +23,8 @@ struct Election {
 
     let panel: SentinelPanel
     let epoch: UInt64
-    let beganAt: Int
+    /// When its votes cease to count.
+    let expiresAt: Int
     /// The newest vote that was known at the beginning.
     private let knownEpoch: UInt64
     private var unasked: [SentinelID]
@@ -34,7 +35,7 @@ struct Election {
         self.panel = panel
         epoch = ledger.nextEpoch
         knownEpoch = ledger.knownEpoch
-        beganAt = now
+        expiresAt = now + VoteLedger.leaseMilliseconds
         unasked = panel.voters.map(\.id)
     }
 

@@ -40,19 +40,14 @@ package struct FailoverLead: ~Copyable {
         package let limitMilliseconds: Int
     }
 
-    private struct Mandate {
-        let panel: SentinelPanel
-        let epoch: UInt64
-        let expiresAt: Int
-    }
-
+    /// A mandate is an election that has been won.
     private enum State {
         case idle
         case examining
         case voting(Election)
-        case stoppingWrites(Mandate?)
-        case confirming(Mandate)
-        case promoting(Mandate, Succession, ordered: [Endpoint])
+        case stoppingWrites(mandate: Election?)
+        case confirming(mandate: Election)
+        case promoting(mandate: Election, Succession, ordered: [Endpoint])
         case yielding(until: Int)
     }
 
@@ -101,7 +96,7 @@ package struct FailoverLead: ~Copyable {
         obstacle = nil
         areWritesStopped = false
         guard cause == .shutdown, !isCluster else { return examine(afterMilliseconds: 0) }
-        state = .stoppingWrites(nil)
+        state = .stoppingWrites(mandate: nil)
         return .stopWrites
     }
 
@@ -135,9 +130,8 @@ package struct FailoverLead: ~Copyable {
         case .ask(let sentinels): return .requestVotes(election.panel.voters.filter { sentinels.contains($0.id) }, epoch: epoch)
         case .lost: return retry(votes.hasRival(now: now) ? .otherLeader : LeadObstacle(.notElected, "the sentinels gave too few votes"), now: now)
         case .won:
-            let mandate = Mandate(panel: election.panel, epoch: epoch, expiresAt: election.beganAt + VoteLedger.leaseMilliseconds)
-            guard cause == .planned, !areWritesStopped else { return confirm(mandate) }
-            state = .stoppingWrites(mandate)
+            guard cause == .planned, !areWritesStopped else { return confirm(election) }
+            state = .stoppingWrites(mandate: election)
             return .stopWrites
         }
     }
@@ -173,8 +167,8 @@ package struct FailoverLead: ~Copyable {
         return .examine(.everybody, afterMilliseconds: milliseconds)
     }
 
-    private mutating func confirm(_ mandate: Mandate) -> Action {
-        state = .confirming(mandate)
+    private mutating func confirm(_ mandate: Election) -> Action {
+        state = .confirming(mandate: mandate)
         return .examine(.servers, afterMilliseconds: 0)
     }
 
@@ -209,14 +203,14 @@ package struct FailoverLead: ~Copyable {
         return .requestVotes(panel.voters.filter { first.contains($0.id) }, epoch: election.epoch)
     }
 
-    private mutating func promote(on evidence: FailoverEvidence, _ mandate: Mandate, now: Int) -> Action {
+    private mutating func promote(on evidence: FailoverEvidence, _ mandate: Election, now: Int) -> Action {
         let succession: Succession
         do { succession = try self.succession(on: evidence) } catch { return retry(error, now: now) }
         guard now < mandate.expiresAt else { return retry(Self.leaseIsOver, now: now) }
         // A follower that is quicker than the successor is turned away for a second, so followers come after it. But if this process dies
         // in between, the sentinels may choose a laggard, which must have copied the successor by then.
         let followers = cause == .processEnded ? Array(succession.laggards.prefix(mandate.panel.parallelSyncs)) : []
-        state = .promoting(mandate, succession, ordered: followers)
+        state = .promoting(mandate: mandate, succession, ordered: followers)
         return .promote(succession.successor, followers: followers)
     }
 

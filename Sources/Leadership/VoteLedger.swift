@@ -28,13 +28,7 @@ struct VoteLedger {
         // Those votes have led to the present master.
         if panel.configEpoch >= knownEpoch { rivalUntil = .min }
         knownEpoch = max(knownEpoch, panel.configEpoch)
-        voteSeen(in: panel.voteEpoch, now: now)
-    }
-
-    mutating func voteSeen(in epoch: UInt64, now: Int) {
-        guard epoch > knownEpoch else { return }
-        knownEpoch = epoch
-        rivalUntil = now + patienceMilliseconds
+        if panel.voteEpoch > knownEpoch { voteLost(in: panel.voteEpoch, now: now) }
     }
 
     mutating func voteReceived(in epoch: UInt64) { knownEpoch = max(knownEpoch, epoch) }

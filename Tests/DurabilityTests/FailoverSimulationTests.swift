@@ -171,9 +171,10 @@ final class ReplicatedWorld {
             sightings.reported(report, by: SentinelID("\(index)"), askedAt: now)
         }
         let isReached = rule == .timeoutAlone || sightings.back(master.endpoint, since: since, majority: 2)
-        return ReplicasInStep.Evidence(
+        return (
             callsItselfMaster: rule != .timeoutAlone && promoted?.server.endpoint == replica,
-            backing: isReached ? .reached : sightings.trust(master.endpoint, since: since, majority: 2) ? .untroubled : .lacking)
+            backing: isReached ? .reached : sightings.trust(master.endpoint, since: since, majority: 2) ? .untroubled : .lacking
+        )
     }
 
     private func settle() {

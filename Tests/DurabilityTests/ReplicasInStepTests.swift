@@ -24,7 +24,7 @@ import Testing
                 var round = ReplicasInStep.Round(goal: UInt64(now), at: now, offsets: offsets)
                 round.areAsked = areAsked
                 replicas.roundEnded(round, now: now)
-                _ = replicas.dropSilent(now: now, limit: 15_000) { _, _ in ReplicasInStep.Evidence(callsItselfMaster: false, backing: backing) }
+                _ = replicas.dropSilent(now: now, limit: 15_000) { _, _ in (callsItselfMaster: false, backing: backing) }
                 longest = max(longest, now - Int(replicas.confirmedOffset ?? 0))
             }
             return longest

@@ -63,9 +63,8 @@ final class ReplicaRoster {
             probes[replica]?.ask()
         }
         let dropped = inStep.dropSilent(now: now, limit: limit) { replica, since in
-            if arbiter.isStranger(replica) { return ReplicasInStep.Evidence(callsItselfMaster: false, backing: .reached) }
-            let backing = arbiter.backing(ofMasterAt: context, since: since, against: replica)
-            return ReplicasInStep.Evidence(callsItselfMaster: callsItselfMaster(replica), backing: backing)
+            if arbiter.isStranger(replica) { return (callsItselfMaster: false, backing: .reached) }
+            return (callsItselfMaster: callsItselfMaster(replica), backing: arbiter.backing(ofMasterAt: context, since: since, against: replica))
         }
         for replica in dropped where logPace.takes(now: now) {
             context.log.warning(
