@@ -88,7 +88,8 @@ package struct PoolInspector {
         if let rescue = pool.context.lastRescue, MonotonicClock.wallMilliseconds() - rescue.atMilliseconds < Self.rescueMemoryMilliseconds {
             evidence.rescue = rescue
         }
-        evidence.answersUnknown = answersUnknown(pool)
+        let failover = pool.context.settings.failover
+        evidence.answersUnknown = failover.keepsConnections && !failover.isDirect && !pools.uses.confirmsWrites(pool.settings)
         let listen = pool.context.settings.listen
         evidence.checksClientPasswords = listen.credentials != nil && !(listen.addresses + listen.tlsAddresses).isEmpty
         evidence.isOnlyMirror = pools.uses.isOnlyMirror(pool.name)
@@ -138,11 +139,6 @@ package struct PoolInspector {
             guard let claim = sentinel.claim, claim.epoch < master.epoch, claim.endpoint != master.endpoint else { continue }
             topology.sentinels[index].isContradicting = true
         }
-    }
-
-    private func answersUnknown(_ pool: WatchedPool) -> Bool {
-        let failover = pool.context.settings.failover
-        return failover.keepsConnections && !failover.isDirect && !pools.uses.confirmsWrites(pool.settings)
     }
 
     private func monitors(of pool: WatchedPool) -> [PoolPicture.Monitor] {

@@ -3,8 +3,6 @@ import Servers
 
 /// Asks the nodes of a cluster at the pace of ``ClusterPace``, and asks a node for the map as soon as anything suggests that it has changed.
 final class ClusterPolling {
-    private typealias Node = ClusterWatch.Node
-
     /// How long a failover is expected at least, also if no node tells its timeout.
     private static let failoverMillisecondsMin: Int = 35_000
 
@@ -17,7 +15,7 @@ final class ClusterPolling {
 
     /// Gives each node its intervals.
     func adapt() {
-        let prompt: [Node] = watch.nodes.values.filter(\.isPrompt)
+        let prompt: [ClusterWatch.Node] = watch.nodes.values.filter(\.isPrompt)
         let sound: Set<String> = Set(prompt.compactMap(\.id)).subtracting(prompt.flatMap(\.suspects))
         pace.ownersChecked(
             troubled: watch.claims.ownerIDs.subtracting(sound), isComplete: watch.claims.isComplete,
@@ -72,7 +70,7 @@ final class ClusterPolling {
         }
     }
 
-    private func adapt(_ node: Node, readsReplicas: Bool) {
+    private func adapt(_ node: ClusterWatch.Node, readsReplicas: Bool) {
         let map: Int? = node.id.flatMap { id in
             pace.mapMilliseconds(node: id, sharesReads: readsReplicas && node.masterID == nil, nodeCount: watch.nodes.count, now: now)
         }

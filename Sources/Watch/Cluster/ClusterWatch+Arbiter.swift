@@ -1,13 +1,12 @@
 import Bytes
 import Durability
 import Observability
-import RESP
 import Routing
 import Servers
 
 extension ClusterWatch: FailoverArbiter {
     func backing(ofMasterAt links: WatchContext, since: Int, against replica: Endpoint) -> ReplicasInStep.Backing {
-        guard let id = id(of: links) else { return .lacking }
+        guard let id = nodeBehind(links)?.id else { return .lacking }
         let others = claims.owners.filter { $0.id != id }.compactMap { node($0.id) }
         let sightings = others.compactMap { $0.sightings[id] }
         guard !sightings.contains(where: \.isSuspected) else { return .lacking }
@@ -19,25 +18,22 @@ extension ClusterWatch: FailoverArbiter {
     }
 
     func mayPromote(_ follower: Endpoint, at links: WatchContext) -> Bool? {
-        report(of: links)?.nodes.first { !$0.isMyself && $0.host == follower.host && $0.port == follower.port }?.mayFailOver
+        nodeBehind(links)?.report?.nodes.first { !$0.isMyself && $0.host == follower.host && $0.port == follower.port }?.mayFailOver
     }
 
     func isStranger(_ replica: Endpoint) -> Bool { nodes[replica].map { $0.id == nil && $0.displacedID != nil } ?? false }
-    func askArbiters() { askOwners() }
+    func askArbiters() { for id in claims.ownerIDs where node(id)?.state.isAnswering == true { node(id)?.interest?.ask() } }
     var concerns: [WriteConcern] { WriteConcern.riskOfEmptyRestart(with: context.settings.redis).map { [$0] } ?? [] }
 
     func writesWereLost(_ loss: WriteLoss, at links: WatchContext) {
         context.losses.add(loss)
-        failovers.lost(loss, shard: id(of: links) ?? "")
+        failovers.lost(loss, shard: nodeBehind(links)?.id ?? "")
     }
 
     /// The watch may know that node by a name, or by another of its addresses.
     private func node(announcedAs replica: Endpoint, at links: WatchContext) -> Node? {
-        report(of: links)?.nodes.first { $0.host == replica.host && $0.port == replica.port }.flatMap { node($0.id) } ?? nodes[replica]
+        nodeBehind(links)?.report?.nodes.first { $0.host == replica.host && $0.port == replica.port }.flatMap { node($0.id) } ?? nodes[replica]
     }
-
-    private func report(of links: WatchContext) -> ClusterReport? { nodes.values.first { $0.links === links }?.report }
-    private func id(of links: WatchContext) -> String? { nodes.values.first { $0.links === links }?.id }
 }
 
 extension ClusterWatch: MasterReplacer {
@@ -46,7 +42,7 @@ extension ClusterWatch: MasterReplacer {
     /// No rescue follows an election, so only the master's own start counts.
     var predecessorBackedAt: Int { .min }
 
-    func commonTag(at links: WatchContext) -> String? { nodes.values.first { $0.links === links }.flatMap { markerTag(of: $0, former: nil) } }
+    func commonTag(at links: WatchContext) -> String? { nodeBehind(links).flatMap { markerTag(of: $0, former: nil) } }
 
     /// FORCE does without the master's consent, but not without the votes of the other masters. So several instances promote only one replica.
     /// The former master follows the winner as soon as it hears of the election.

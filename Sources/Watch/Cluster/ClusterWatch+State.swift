@@ -14,7 +14,7 @@ extension ClusterWatch {
         return claims.owners.compactMap { id, _ in node(id).flatMap { shard(of: $0, among: present) } }
     }
 
-    func shard(at links: WatchContext) -> Shard? { nodes.values.first { $0.links === links }.flatMap { shard(of: $0, among: followers) } }
+    func shard(at links: WatchContext) -> Shard? { nodeBehind(links).flatMap { shard(of: $0, among: followers) } }
 
     var candidates: [Endpoint] {
         guard topology.master == nil || cluster?.unservedSlotCount != 0 else { return [] }

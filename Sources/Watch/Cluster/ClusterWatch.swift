@@ -142,14 +142,12 @@ final class ClusterWatch: PublishingWatch, MasterFinder {
         nodes[replica]?.interest?.ask()
     }
 
-    func askOwners() { for id in claims.ownerIDs where node(id)?.state.isAnswering == true { node(id)?.interest?.ask() } }
-
     func readPolicyChanged() { if topology.master != nil { publishMap() } }
-    func confirmAfterSleep() { askOwners() }
+    func confirmAfterSleep() { askArbiters() }
     func masterDoubted(_ reason: String) { polling.takeTurn() }
 
     func linkFailed(at links: WatchContext) {
-        if let node = nodes.values.first(where: { $0.links === links }) { polling.doubt(node) } else { polling.takeTurn() }
+        if let node = nodeBehind(links) { polling.doubt(node) } else { polling.takeTurn() }
     }
 
     func checkMap(_ done: @escaping () -> Void) {
@@ -383,8 +381,8 @@ final class ClusterWatch: PublishingWatch, MasterFinder {
         let candidates = prompt.isEmpty ? answering : prompt
         if let channelMaster, candidates.contains(channelMaster) { return false }
         guard let next = candidates.first else { return false }
-        defer { channelMaster = next }
-        return next != channelMaster
+        channelMaster = next
+        return true
     }
 
     // MARK: The map
@@ -392,6 +390,8 @@ final class ClusterWatch: PublishingWatch, MasterFinder {
     func isOwner(_ id: String) -> Bool { claims.ownerIDs.contains(id) }
 
     func node(_ id: String) -> Node? { addresses(of: id).lazy.filter { $0.address != nil }.max(by: Node.isWorse) }
+
+    func nodeBehind(_ links: WatchContext) -> Node? { nodes.values.first { $0.links === links } }
 
     private func addresses(of id: String) -> [Node] {
         if nodesByID == nil { nodesByID = Dictionary(grouping: nodes.values, by: \.id) }
@@ -460,8 +460,7 @@ final class ClusterWatch: PublishingWatch, MasterFinder {
 
     /// How long commands wait for the next master of some slots; nil if the configured time applies.
     var holdMilliseconds: Int? {
-        let timeout = nodeTimeoutMilliseconds
-        return holdTime.adapted(to: failoverMilliseconds, context, timeout.map { ["cluster_node_timeout_ms": $0] } ?? [:])
+        holdTime.adapted(to: failoverMilliseconds, context, nodeTimeoutMilliseconds.map { ["cluster_node_timeout_ms": $0] } ?? [:])
     }
 
     private func publishMap() {
@@ -484,9 +483,7 @@ final class ClusterWatch: PublishingWatch, MasterFinder {
             for case let host? in hosts { addresses["\(host):\(node.endpoint.port)"] = pool }
         }
         let map = ClusterMap(
-            owners: slotOwners, states: states,
-            replicas: nodes.values.compactMap { $0.standbyLinks?.pool },
-            addresses: addresses,
+            owners: slotOwners, states: states, replicas: nodes.values.compactMap { $0.standbyLinks?.pool }, addresses: addresses,
             channelMaster: channelMaster.flatMap { links[$0] }, holdMilliseconds: holdMilliseconds,
             hasReplicas: context.settings.redis.reading.policy != .master, lacksMaster: slotOwners.contains(nil) && named.contains { node($0) == nil }
         )

@@ -58,8 +58,7 @@ package final class WatchContext: ServerContext {
 
     package init(
         _ loop: EventLoop, _ log: Logger, pool: Int, _ settings: Settings, _ tls: UpstreamTLSContexts, _ lookups: NameLookups,
-        _ sink: any RouteSink,
-        _ events: any WatchEvents
+        _ sink: any RouteSink, _ events: any WatchEvents
     ) {
         self.pool = pool
         self.events = events

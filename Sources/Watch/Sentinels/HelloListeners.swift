@@ -3,7 +3,6 @@ import Sentinel
 
 /// Listens for sentinels' hellos on the master and its online replicas.
 final class HelloListeners {
-    /// Most replicas listened to.
     private static let replicasMax = 16
 
     private let context: WatchContext

@@ -28,8 +28,7 @@ extension MasterWatch {
         if isAdopted {
             return context.log.warning("\(context.passwordAdvice)", metadata: ["master": "\(name)", "candidate": "\(claim)"])
         }
-        guard let cause = ContactFault(failure, context.serverContact.unproven(topology.generation == 0, isAnnounced: true))
-        else {
+        guard let cause = ContactFault(failure, context.serverContact.unproven(topology.generation == 0, isAnnounced: true)) else {
             if topology.generation == 0, context.settings.redis.addressMap[claim.endpoint] != claim.endpoint {
                 candidateTrouble = "\(context.tried(claim.endpoint)): \(failure)"
                 troubleChanged()

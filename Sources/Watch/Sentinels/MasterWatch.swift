@@ -385,8 +385,7 @@ final class MasterWatch: PublishingWatch, MasterFinder {
                     "no majority of sentinels answers",
                     metadata: [
                         "master": "\(name)", "answering": "\(answering)", "known": "\(sentinels.monitors(of: name).count)",
-                        "needed": "\(agreement.majority)",
-                        "policy": "\(context.settings.sentinel.onQuorumLoss.rawValue)",
+                        "needed": "\(agreement.majority)", "policy": "\(context.settings.sentinel.onQuorumLoss.rawValue)",
                     ])
             case .quorumReached(let answering, _):
                 context.log.info(
@@ -429,9 +428,7 @@ final class MasterWatch: PublishingWatch, MasterFinder {
             isolation.follow(claim.endpoint)
             changes.adopted(claim, after: old)
             topology.sinceMilliseconds = MonotonicClock.wallMilliseconds()
-            context.log.notice(
-                "master adopted",
-                metadata: ["master": "\(name)", "old": "\(old.map { "\($0)" } ?? "none")", "new": "\(claim)"])
+            context.log.notice("master adopted", metadata: ["master": "\(name)", "old": "\(old.map { "\($0)" } ?? "none")", "new": "\(claim)"])
         }
         isSilenceRecorded = false
         startMonitor(claim.endpoint)

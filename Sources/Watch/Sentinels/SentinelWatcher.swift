@@ -25,7 +25,6 @@ final class SentinelWatcher: SentinelConnectionDelegate {
 
     init(_ context: WatchContext) { self.context = context }
 
-    /// Whether every master has been found.
     var areMastersKnown: Bool { masters.allSatisfy { $0.topology.master != nil } }
 
     func start() {
@@ -44,7 +43,6 @@ final class SentinelWatcher: SentinelConnectionDelegate {
         masters = []
     }
 
-    /// Queries all sentinels now.
     func askAll(about names: Set<String>) {
         for connection in contacts.all where !names.isEmpty { connection.ask(about: names) }
     }
@@ -55,9 +53,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     /// subscribed, if that is allowed: it announces the promotion in advance, so that commands can wait from then on.
     ///
     /// - Parameter mayLead: asked again just before the request, because another instance may have been quicker.
-    func failOver(
-        _ master: MasterWatch, where mayLead: @escaping (SentinelConnection) -> Bool, _ done: @escaping (ServerFailure?) -> Void
-    ) {
+    func failOver(_ master: MasterWatch, where mayLead: @escaping (SentinelConnection) -> Bool, _ done: @escaping (ServerFailure?) -> Void) {
         let masterName = master.name
         let usable = monitors(of: masterName).filter { $0.isAnswering && ($0.isSubscribed || $0.isSubscriptionForbidden) }
         let ofGroup = usable.filter { master.isNamed(by: $0) || electorates[masterName]?.isKnownToOthers($0.id) == true }
@@ -148,8 +144,7 @@ final class SentinelWatcher: SentinelConnectionDelegate {
     }
 
     private func reviewElectorate(of master: MasterWatch) {
-        guard let former = electorates[master.name] else { return }
-        var electorate = former
+        guard var electorate = electorates[master.name] else { return }
         electorate.review(contacts.summary, isMasterServing: master.isAnswering, now: context.loop.nowMilliseconds)
         electorates[master.name] = electorate
         if startWait == nil, electorate.isStarting(now: context.loop.nowMilliseconds) {
@@ -267,10 +262,10 @@ final class SentinelWatcher: SentinelConnectionDelegate {
 
     /// Returns the most likely reason why `masterName` was not found; nil if no problem is known.
     func trouble(masterName: String) -> String? {
-        let count = monitors(of: masterName).count(where: \.isAnswering)
+        let sentinels: [SentinelConnection] = monitors(of: masterName)
+        let count = sentinels.count(where: \.isAnswering)
         guard let majority = electorates[masterName]?.majority, count > 0, count < majority else { return troubles.words(masterName: masterName) }
-        let missing = monitors(of: masterName).compactMap { sentinel in troubles.words(of: sentinel.address).map { "\(sentinel.address): \($0)" } }
-            .min()
+        let missing = sentinels.compactMap { sentinel in troubles.words(of: sentinel.address).map { "\(sentinel.address): \($0)" } }.min()
         let cause = missing ?? troubles.words(masterName: masterName) ?? "start the others, or name them in sentinel.addresses"
         return "only \(count) of the \(majority) sentinels that a majority needs can be asked: \(cause)"
     }

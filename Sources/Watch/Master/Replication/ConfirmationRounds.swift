@@ -1,7 +1,6 @@
 import Bytes
 import Durability
 import EventLoop
-import Forwarding
 import RESP
 import Servers
 

@@ -113,11 +113,8 @@ final class ChangeDriver {
         guard !exchange(&isPerforming, with: true) else { return }
         while !pending.isEmpty { perform(pending.removeFirst()) }
         isPerforming = false
-        guard change.needsTime else {
-            tick = nil
-            return
-        }
-        guard tick == nil else { return }
+        if !change.needsTime { tick = nil }
+        guard change.needsTime, tick == nil else { return }
         tick = LoopTimer(context.loop, milliseconds: MasterChange.tickMilliseconds, repeating: true) { [weak self] in
             self?.advance { $0.timePassed(in: $1) }
         }

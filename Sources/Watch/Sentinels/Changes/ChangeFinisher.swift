@@ -55,15 +55,13 @@ final class ChangeFinisher {
         }
         for (member, line) in lines { line.interest.intervalMilliseconds = change.convergence.pollMilliseconds(for: member) }
         guard let strayedAt = change.convergence.strayedAt else { return }
-        let situation: Situation? = situation
+        let situation: Convergence.Situation? = situation
         for member in situation.map({ change.convergence.orders(in: $0) }) ?? [] { order(member) }
         let isConfirmed: Bool = situation.map { $0.confirmedSince > strayedAt } ?? false
         if !isConfirmed || change.convergence.strayedAt != nil && now - strayedAt < Self.reconnectionMilliseconds {
             askDeciders(about: strayedAt)
         }
     }
-
-    private typealias Situation = Convergence.Situation
 
     private func adaptMembers() {
         let all: Set<Endpoint> = Set(watch.replicas.listed.map(\.endpoint))
@@ -78,7 +76,7 @@ final class ChangeFinisher {
     }
 
     /// Nil while nothing may be done. A member that follows a master drops its own data, so that master must be beyond doubt.
-    private var situation: Situation? {
+    private var situation: Convergence.Situation? {
         guard let claim = watch.topology.master, !watch.prospects.isContested(claim), !watch.changes.isChangingMaster, !watch.topology.isPaused else {
             return nil
         }
@@ -88,10 +86,9 @@ final class ChangeFinisher {
         else { return nil }
         // Any one sentinel can have been told to fail over.
         let byAll: Int = max(watch.prospects.allAskedSince ?? .min, now - Self.patienceMilliseconds)
-        return Situation(
+        return Convergence.Situation(
             confirmedSince: min(byMajority, byAll, report.askedAt), master: replication, monitoredProcesses: watch.prospects.processes(at: former),
-            parallelSyncs: watch.prospects.parallelSyncs,
-            hasLeadingSentinel: watch.prospects.isFailoverUnderWay)
+            parallelSyncs: watch.prospects.parallelSyncs, hasLeadingSentinel: watch.prospects.isFailoverUnderWay)
     }
 
     private func askDeciders(about strayedAt: Int) {

@@ -9,8 +9,6 @@ import Servers
 ///
 /// It tries once; a ``ChangeFinisher`` does the rest. The pause ends by itself if this process does.
 final class OutgoingMaster {
-    private typealias Line = (ScriptedQuestions.Question, command: [String])
-
     private let context: WatchContext
     private var master: ServerInterest?
     private var pauseAnswered: (() -> Void)?
@@ -65,9 +63,9 @@ final class OutgoingMaster {
         finish(with: [demotion])
     }
 
-    private var unpause: [Line] { isPaused ? [ScriptedQuestions.line("CLIENT", "UNPAUSE")] : [] }
+    private var unpause: ScriptedQuestions.Script { isPaused ? [ScriptedQuestions.line("CLIENT", "UNPAUSE")] : [] }
 
-    private func finish(with commands: [Line]) {
+    private func finish(with commands: ScriptedQuestions.Script) {
         pauseAnswered = nil
         isOver = true
         master?.commands = commands
