@@ -191,7 +191,6 @@ struct Responder {
 }
 
 extension LoopCounters.HTTPFormat {
-    /// The format for metrics, by renderer.
     init(_ format: RenderFormat) {
         switch format.renderer {
         case .json: self = .json

@@ -84,7 +84,6 @@ final class UnfinishedWork {
         }
     }
 
-    /// Whether nothing is left.
     var isEmpty: Bool {
         input.isEmpty && headStartedAt == nil && !hasBacklog && replies?.isEmpty != false && memorySince == nil && !isPostponed && stream == nil
             && webSocket == nil

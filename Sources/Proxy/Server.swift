@@ -137,7 +137,7 @@ private final class ServerLife {
         warnOfSettings()
         var inherited = InheritedSockets()
         if let predecessor = inherited.predecessor { try beginTakeOver(from: predecessor) }
-        fronts = try FrontListeners(settings, control.listenerNames, &inherited, log).all
+        fronts = try FrontListeners.bind(settings, control.listenerNames, &inherited, log)
         control.listeners = fronts.map(\.socket.address)
         admin = try AdminEndpoint(control, admissions, settings.admin, &inherited)
         sentinelFront = try SentinelFront(control, &inherited)
@@ -208,10 +208,9 @@ private final class ServerLife {
         let mailboxes = workers.map(\.mailbox)
         let admission = Acceptor.Admission(settings)
         for mailbox in mailboxes { mailbox.post { $0.peers.mailboxes = mailboxes } }
-        mailboxes.first?.post { [mailboxes, loads, admissions, fronts, tls = control.tls, log] worker in
-            worker.acceptor = Acceptor(
-                on: worker.context, fronts, loads: loads, counts: admissions, tls: tls, admission: admission, log: log
-            ) { [unowned worker] loop, accepted, front, service in
+        mailboxes.first?.post { [mailboxes, loads, admissions, fronts, tls = control.tls] worker in
+            worker.acceptor = Acceptor(on: worker.context, fronts, loads: loads, counts: admissions, tls: tls, admission: admission) {
+                [unowned worker] loop, accepted, front, service in
                 // A client that stays on this loop needs no message.
                 if loop == 0 { return worker.serve(accepted, front, service: service) }
                 mailboxes[loop].post { $0.serve(accepted, front, service: service) }

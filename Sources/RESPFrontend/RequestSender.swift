@@ -177,7 +177,6 @@ struct RequestSender {
         return .done
     }
 
-    /// Offers the router the beginning of a large request.
     func routeBeginning(_ bytes: UnsafeRawBufferPointer, _ head: RequestFrame, byteCount: Int) -> StepResult {
         switch router() {
         case .routed(let router):

@@ -13,12 +13,10 @@ struct ArchiveListener: Sendable {
     }
 
     let key: Key
-    /// Runs a closure on its loop.
     let post: LoopPost
     let topics: [ChannelTopic]
     /// The last event that the client says it has received.
     let lastEventID: [UInt8]?
-    /// The format of its events.
     let events: Handoff<EventStream>
 }
 
@@ -112,7 +110,6 @@ final class ChannelArchive: ChannelListener {
         if client.missing.isEmpty, !client.hasBegun, clients[listener.key] === client { begin(client) }
     }
 
-    /// Removes a client that has left.
     func remove(_ key: ArchiveListener.Key) {
         guard let client = clients.removeValue(forKey: key) else { return }
         for topic in Set(client.listener.topics) {

@@ -3,7 +3,6 @@ import Forwarding
 import Gateway
 import Upstream
 
-/// A subscriber to channels of a ``ChannelHub``.
 protocol ChannelListener: AnyObject {
     func subscribed(to topic: ChannelTopic)
     /// Redis refused a subscription to this user; with its error reply.
@@ -83,7 +82,6 @@ final class ChannelHub {
         change(Change(listener: id(of: listener), topics: topics[...], isAddition: true))
     }
 
-    /// Ends subscriptions of `listener`.
     func remove(_ listener: any ChannelListener, _ topics: [ChannelTopic]) {
         guard let id = ids[ObjectIdentifier(listener)] else { return }
         change(Change(listener: id, topics: topics[...], isAddition: false))

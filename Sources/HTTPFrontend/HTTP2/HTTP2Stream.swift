@@ -12,8 +12,8 @@ import Upstream
 final class HTTP2Stream: StreamCarrier {
     let number: Int32
     private unowned let connection: HTTP2Connection
-    /// Nil once it is being served.
     var connectionOwner: RequestLedger.Owner { connection.owner }
+    /// Nil once it is being served.
     private var head: AssembledHead?
     /// What serves it, and the socket of that; nil once that is closed.
     private var served: (connection: HTTPConnection, socket: StreamSocket)?

@@ -16,7 +16,7 @@ final class AdminConnection: StreamSocketDelegate {
     private static let unsentBytesMax = 1 << 20
 
     private let endpoint: AdminEndpoint
-    private let loop: EventLoop
+    private var loop: EventLoop { endpoint.control.loop }
     private let isKnown: Bool
     private let mayCommand: Bool
     private let token: Secret?
@@ -64,12 +64,11 @@ final class AdminConnection: StreamSocketDelegate {
     ///   - isKnown: whether the client's address may see more than whether the process is well, which probes from anywhere may ask.
     ///   - mayCommand: whether commands are accepted from the client's address without the token.
     ///   - token: the token that permits commands from any address; nil if there is none.
-    init(_ endpoint: AdminEndpoint, _ loop: EventLoop, _ accepted: AcceptedSocket, isKnown: Bool, mayCommand: Bool, token: Secret?) {
+    init(_ endpoint: AdminEndpoint, _ accepted: AcceptedSocket, isKnown: Bool, mayCommand: Bool, token: Secret?) {
         self.isKnown = isKnown
         self.mayCommand = mayCommand
         self.token = token
         self.endpoint = endpoint
-        self.loop = loop
         socket = accepted.socket(on: loop, delegate: self)
         becameIdle()
     }

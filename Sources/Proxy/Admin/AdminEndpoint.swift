@@ -39,8 +39,8 @@ final class AdminEndpoint {
         let settings = control.settings.admin
         guard let ip = accepted.peer.ip, hasRoom() else { return accepted.refuse(with: []) }
         let isKnown = settings.allowlist.contains(ip)
-        let connection = AdminConnection(
-            self, control.loop, accepted, isKnown: isKnown, mayCommand: isKnown && settings.takesCommands(from: ip), token: settings.token)
+        let mayCommand: Bool = isKnown && settings.takesCommands(from: ip)
+        let connection = AdminConnection(self, accepted, isKnown: isKnown, mayCommand: mayCommand, token: settings.token)
         connections[ObjectIdentifier(connection)] = connection
     }
 

@@ -2,8 +2,15 @@ import Observability
 import Settings
 import Watch
 
-/// Figures that the status page and the metrics have in common.
+/// What several views of the admin port have in common.
 extension ControlPlane {
+    /// The configuration in force as YAML, with secrets masked.
+    var effectiveYAML: String {
+        var grownHolds: [String: Int] = [:]
+        for pool in pools.current { grownHolds[pool.name] = pool.finder?.holdMilliseconds }
+        return configuration.current.resolved.yaml(grownHolds: grownHolds)
+    }
+
     /// Returns nil for a pool that has no routes.
     func ruleFigures(of pool: WatchedPool, _ counters: LoopCounters) -> RuleFigures? {
         guard case .routes(let routes, let faults) = pool.settings.source else { return nil }
@@ -16,7 +23,6 @@ extension ControlPlane {
         return figures
     }
 
-    /// Returns the replicas that answer reads.
     func readingReplicas(_ counters: LoopCounters) -> [(pool: String, address: String, counters: PoolCounters)] {
         zip(pools.all, counters.nodes).compactMap { replica, counters in
             guard replica.role == .replica, !replica.isGone, let owner = replica.cluster else { return nil }

@@ -3,7 +3,6 @@ import Forwarding
 import Observability
 
 extension MetricsPage {
-    /// Adds the metrics about clients: connections, refusals, traffic and memory.
     static func appendClients(_ admissions: AdmissionCounts, _ counters: LoopCounters, to page: inout PrometheusText) {
         appendConnections(admissions, counters, to: &page)
         appendMemory(counters, to: &page)

@@ -3,7 +3,6 @@ import Observability
 import Watch
 
 extension MetricsPage {
-    /// Adds the metrics about failovers and readiness.
     static func appendFailovers(_ control: ControlPlane, to page: inout PrometheusText) {
         let pools = control.pools.current.compactMap { pool in pool.finder?.recorder.map { (pool.name, $0) } }
         func each(_ name: String, _ kind: PrometheusText.Kind, _ help: String, _ value: (FailoverRecorder) -> Int?) {
@@ -32,7 +31,6 @@ extension MetricsPage {
         }
     }
 
-    /// Adds the metrics about the process: version, configuration and resources.
     static func appendProcess(_ control: ControlPlane, to page: inout PrometheusText) {
         let versions = [("version", control.version), ("libevent", String(cString: LibraryVersions.libevent))]
         page.add("mastergate_build_info", .gauge, "Always 1.", [(versions, 1)])

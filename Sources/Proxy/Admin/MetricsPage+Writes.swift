@@ -2,7 +2,6 @@ import Observability
 import Watch
 
 extension MetricsPage {
-    /// Adds the metrics about lost and confirmed writes.
     static func appendWrites(_ control: ControlPlane, to page: inout PrometheusText) {
         let pools = control.pools.current.filter(\.settings.routes.isEmpty)
         func each(_ name: String, _ kind: PrometheusText.Kind, _ help: String, _ value: (WatchedPool) -> Int?) {

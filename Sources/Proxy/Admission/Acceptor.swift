@@ -16,13 +16,14 @@ final class Acceptor {
     private static let unavailableReply = Array(
         "HTTP/1.1 503 Service Unavailable\r\nRetry-After: 1\r\nConnection: close\r\nContent-Length: 0\r\n\r\n".utf8)
 
-    /// The first loop.
+    /// That of the first worker loop.
     private unowned let context: LoopContext
     /// Passes a client to the loop with this index.
     private let deal: (_ loop: Int, _ accepted: AcceptedSocket, _ front: Front, _ service: Int) -> Void
+    /// The number of clients on each loop.
     private let loads: [LoopLoad]
     private let counts: AdmissionCounts
-    private let log: Logger
+    private var log: Logger { context.log }
     private var listeners: [Listener] = []
     private var hasWarnedOfFiles = false
     private var files: OpenFiles { context.files }
@@ -39,14 +40,9 @@ final class Acceptor {
     /// Connections of proxies whose PROXY header has not arrived completely.
     private var preambles: [ObjectIdentifier: PreambleReader] = [:]
 
-    /// - Parameters:
-    ///   - context: the context of the first worker loop.
-    ///   - loads: the number of clients on each loop.
-    ///   - deal: passes a client to the loop with this index.
     init(
-        on context: LoopContext, _ fronts: [FrontListener], loads: [LoopLoad], counts: AdmissionCounts, tls: TLSContexts,
-        admission: Admission,
-        log: Logger, deal: @escaping (_ loop: Int, _ accepted: AcceptedSocket, _ front: Front, _ service: Int) -> Void
+        on context: LoopContext, _ fronts: [FrontListener], loads: [LoopLoad], counts: AdmissionCounts, tls: TLSContexts, admission: Admission,
+        deal: @escaping (_ loop: Int, _ accepted: AcceptedSocket, _ front: Front, _ service: Int) -> Void
     ) {
         self.context = context
         self.deal = deal
@@ -54,7 +50,6 @@ final class Acceptor {
         self.counts = counts
         self.tls = tls
         self.admission = admission
-        self.log = log
         listeners = fronts.map { front in
             Listener(context.loop, front.socket) { [unowned self] accepted in receive(accepted, front) }
         }

@@ -67,8 +67,7 @@ final class Health {
     ///
     /// Thousands of pools report together, and a review visits all of them. So there is one for each turn.
     func reviewReadiness() {
-        guard !isReviewDue else { return }
-        isReviewDue = true
+        guard !exchange(&isReviewDue, with: true) else { return }
         control.loop.atTurnEnd { [weak self] in
             guard let self else { return }
             isReviewDue = false

@@ -3,7 +3,6 @@ import EventLoop
 import RESP
 import Sentinel
 
-/// One client of the ``SentinelFront``.
 final class SentinelFrontConnection: StreamSocketDelegate {
     private static let limits = RESPLimits(
         bulkBytesMax: 1024, argumentCountMax: 128, inlineBytesMax: 1024, unauthenticatedBulkBytesMax: 1024)

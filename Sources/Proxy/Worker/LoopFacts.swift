@@ -11,7 +11,6 @@ struct LoopFacts: Sendable {
     let traffic: TrafficFindings
     /// The clients that hold the most memory.
     let clients: [ClientFacts]
-    /// Whether clients must log in at Redis.
     let redisAsksForLogin: Bool
 }
 
@@ -26,16 +25,9 @@ extension Worker {
     }
 
     private var largestClients: [ClientFacts] {
-        var largest: [(slot: Int, bytes: Int)] = []
-        for slot in 0..<min(context.clients.slotCount, Self.clientsExaminedMax) {
-            guard let client = context.clients[slot: slot], client.front != nil else { continue }
-            let bytes = client.heldBytes
-            if largest.count == LoopFacts.clientsMax {
-                guard let last = largest.last, bytes > last.bytes else { continue }
-                largest.removeLast()
-            }
-            largest.insert((slot, bytes), at: largest.firstIndex { $0.bytes < bytes } ?? largest.count)
-        }
-        return largest.compactMap { context.clients[slot: $0.slot]?.facts(now: context.loop.nowMilliseconds) }
+        let slots: Range<Int> = 0..<min(context.clients.slotCount, Self.clientsExaminedMax)
+        let examined: [any FrontConnection] = slots.compactMap { context.clients[slot: $0] }.filter { $0.front != nil }
+        let sized: [(client: any FrontConnection, bytes: Int)] = examined.map { ($0, $0.heldBytes) }
+        return sized.sorted { $0.bytes > $1.bytes }.prefix(LoopFacts.clientsMax).compactMap { $0.client.facts(now: context.loop.nowMilliseconds) }
     }
 }

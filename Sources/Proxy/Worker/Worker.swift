@@ -24,7 +24,7 @@ final class Worker {
     private let loop: EventLoop
     private let turns = DurationHistogram()
     private let load: LoopLoad
-    private let control: any ControlEvents
+    private let control: ControlDoor
     /// All worker loops. What one tells another before it answers a client is known there before that client's next request.
     final class Peers { var mailboxes: [Mailbox<Worker>] = [] }
     let peers: Peers
@@ -46,8 +46,7 @@ final class Worker {
 
     init(
         _ loop: EventLoop, index: Int, of loopCount: Int, _ settings: Settings, _ plan: LoopPlan, mailbox: Mailbox<Worker>,
-        control: any ControlEvents,
-        load: LoopLoad, budget: DescriptorBudget, log: Logger
+        control: ControlDoor, load: LoopLoad, budget: DescriptorBudget, log: Logger
     ) {
         self.loop = loop
         self.control = control
@@ -205,7 +204,7 @@ final class Worker {
         expectClients()
         guard dormancy.isAwake else { return arrivals.add((accepted, front, service)) }
         // While the process ends, the first loop may have reported already that it has no clients left.
-        switch context.index == 0 || context.isEnding ? .serves : LinkTrial(for: context.services[service].pool).verdict() {
+        switch context.index == 0 || context.isEnding ? .serves : LinkTrial.verdict(for: context.services[service].pool) {
         case .serves: break
         case .awaits(let server): return arrivals.add((accepted, front, service), awaiting: server)
         case .isRefused: return passToFirstLoop(accepted, front, service: service)
@@ -279,7 +278,7 @@ final class Worker {
     func fence(pool: Int) {
         guard context.pools.indices.contains(pool) else { return }
         context.pools[pool].fence()
-        reportServed(pool, nil)
+        control.loop(context.index, serves: pool, generation: nil)
     }
 
     /// Updates the masters and slots of the cluster of `pool`.
@@ -306,7 +305,7 @@ final class Worker {
     func open(pool: Int, _ route: MasterRoute, doubtCount: Int) {
         guard context.pools.indices.contains(pool), doubtCount == doubtCounts[pool] else { return }
         context.pools[pool].open(route)
-        reportServed(pool, route.generation)
+        control.loop(context.index, serves: pool, generation: route.generation)
     }
 
     /// Connects to the replica of `pool` that is being promoted.
@@ -318,12 +317,7 @@ final class Worker {
     func suspend(pool: Int, _ reason: Hold) {
         guard context.pools.indices.contains(pool) else { return }
         context.pools[pool].suspend(reason)
-        reportServed(pool, nil)
-    }
-
-    /// Tells the control loop in which generation of its route this loop serves a master; nil if it does not.
-    private func reportServed(_ pool: Int, _ generation: UInt64?) {
-        control.loop(context.index, serves: pool, generation: generation)
+        control.loop(context.index, serves: pool, generation: nil)
     }
 
     /// Returns how many replies the servers of `pools` owe to this loop.
@@ -337,9 +331,6 @@ final class Worker {
             pool.expectMasterAnew()
         }
     }
-
-    /// Notes the address from which the watch now connects to Redis.
-    func watchSpeaks(from address: [UInt8]) { context.ownTraffic.hide(from: address) }
 
     /// Handles a stall of the process or the machine. What is known of the masters may be outdated, so commands received
     /// meanwhile must wait until they are confirmed.
@@ -416,7 +407,7 @@ final class Worker {
         context.newcomers.timePassed(now: now)
         context.traffic.timePassed(now: now)
         for pool in context.pools { pool.sweep(now: now) }
-        context.sweepLogins(now: now)
+        context.logins.sweep(now: now)
         context.markers.sweep(now: now)
         if let percent = meter?.percent() { load.measured(percent: percent, fill: context.settings.threadFillPercent) }
         sweepCount &+= 1

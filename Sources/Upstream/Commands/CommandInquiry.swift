@@ -40,8 +40,7 @@ final class CommandInquiry: InternalClient, MasterWaiter {
         guard pool.loop.nowMilliseconds >= refusedUntil else { return .untold }
         if let known = verdicts[name], known.at + Self.paceMilliseconds >= since { return known.verdict }
         if wanted.count < Self.namesMax, !asked.contains(name) { wanted.insert(name) }
-        guard !isDue else { return .awaited }
-        isDue = true
+        guard !exchange(&isDue, with: true) else { return .awaited }
         // The caller may be in the midst of using the link.
         pool.loop.atTurnEnd { [self] in
             isDue = false

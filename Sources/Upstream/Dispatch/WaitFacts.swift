@@ -31,13 +31,10 @@ extension Dispatcher {
             // Replies that are on their way when a hold begins are still passed on.
             facts.isHeld = wait != .none ? getsNoLink : isLate && !server.hasRoute
         }
-        if inFlight > 0, let used = ownLink ?? link?.link, holdsRequests(used) {
-            facts.isHeld = true
-        }
+        let isHeldAtLink: Bool = inFlight > 0 && (ownLink ?? link?.link).map(holdsRequests) == true
         let hasOnlyDroppedRequests: Bool = departure.hasGivenUp && hasBacklog && inFlight == 0
-        if hasOnlyDroppedRequests || departure.holdsTail(isStalled: silentMilliseconds > pool.graceMilliseconds) {
-            facts.isHeld = true
-        }
+        let isHeldByDeparture: Bool = hasOnlyDroppedRequests || departure.holdsTail(isStalled: silentMilliseconds > pool.graceMilliseconds)
+        facts.isHeld = facts.isHeld || isHeldAtLink || isHeldByDeparture
         guard let router = pool.context.routers[owner] else { return facts }
         facts.isHeld = facts.isHeld || router.isHeld || router.links.busyLinks.contains(where: holdsRequests)
         facts.isRedirected = router.awaitsAbsentMaster

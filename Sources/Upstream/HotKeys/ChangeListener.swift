@@ -99,10 +99,7 @@ final class ChangeListener {
 
     /// Keeps the link open, and checks that the server still answers. Returns false if it does not: then changes may have been missed.
     func sweep(now: Int) -> Bool {
-        if !isStarted {
-            isStarted = true
-            link.start()
-        }
+        if !exchange(&isStarted, with: true) { link.start() }
         guard link.isReady else { return true }
         if isAwaited, now - askedAt > Self.silenceMilliseconds {
             let wasListening = exchange(&isListening, with: false)

@@ -66,7 +66,6 @@ public final class SharedLink: UpstreamLinkOwner, TurnEndWorker {
     weak var waiter: Router?
     /// The only user of the link, if the server sends it messages that answer nothing.
     var listener: RequestLedger.Owner? { didSet { session.reportsPushes = listener != nil } }
-    /// Whether clients of other pools have used it.
     var servesOtherPools = false
     /// Whether ``RequestCopies`` awaits one of its replies.
     var holdsUpCopies: Bool = false

@@ -29,7 +29,6 @@ public final class UpstreamLink: StreamSocketDelegate {
         case settling
         /// The server has not accepted the next owner's state yet.
         case preparing
-        /// The server is being identified.
         case identifying
         case ready
         case over
@@ -140,7 +139,6 @@ public final class UpstreamLink: StreamSocketDelegate {
     private var unsentAtEnd = 0
     private var isWritingOver = false
 
-    /// The user that the link is authenticated as.
     var shownUser: [UInt8] {
         let shown = handshake.client.map(\.user) ?? (handshake.password == nil ? nil : handshake.user)
         return shown ?? Array("default".utf8)
@@ -423,7 +421,7 @@ public final class UpstreamLink: StreamSocketDelegate {
         endSettleDeadline()
         // Held requests may be meant for a former master.
         let maySend = isReady && socket?.isWritingHeld == false
-        if !isSettling { phase = .over }
+        if phase != .settling { phase = .over }
         if maySend, let confirmed { socket?.send(confirmed.farewell) }
         confirmed?.stop()
         if maySend { socket?.finish() } else { socket?.close() }
@@ -724,10 +722,8 @@ public final class UpstreamLink: StreamSocketDelegate {
         owner.take()?.linkClosed(self, reason: reason)
     }
 
-    private var isSettling: Bool { if case .settling = phase { true } else { false } }
-
     private func forget() {
-        let wasSettling = isSettling
+        let wasSettling: Bool = phase == .settling
         phase = .over
         endSettleDeadline()
         if let knownID { pool.context.forgetLinkID(knownID.id, as: knownID.number, pool: pool.index) }

@@ -7,7 +7,7 @@ import Forwarding
 ///
 /// A number is never reused. A pair is kept while a client uses it, so the limit on clients bounds them. An unused one is forgotten after
 /// `redis.idle_link_timeout`, or earlier to make room for a new one. Those of the configuration (`user=` in `http.acl`) stay.
-final class ClientLogins {
+package final class ClientLogins {
     struct Login {
         let user: [UInt8]?
         let password: Secret
@@ -59,7 +59,7 @@ final class ClientLogins {
     }
 
     /// Closes the free links of the pairs that were unused for long enough, and forgets the pairs that nothing else needs.
-    func sweep(now: Int) {
+    package func sweep(now: Int) {
         guard !unusedSince.isEmpty else { return }
         let limit: Int = now - context.settings.redis.idleLinkTimeoutMilliseconds
         for number in unusedSince.filter({ $0.value < limit }).keys.sorted() {
@@ -104,9 +104,4 @@ final class ClientLogins {
         hasher.combine(password)
         return hasher.finalize()
     }
-}
-
-extension LoopContext {
-    /// Lets go of the logins whose clients have left.
-    public func sweepLogins(now: Int) { logins.sweep(now: now) }
 }

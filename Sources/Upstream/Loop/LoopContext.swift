@@ -62,7 +62,7 @@ public final class LoopContext {
     public internal(set) var watchedKeys: WatchedKeys?
     public let clients = ConnectionTable()
     public internal(set) var routers = RouterTable()
-    private(set) lazy var logins = ClientLogins(self)
+    package private(set) lazy var logins = ClientLogins(self)
     /// Whether clients should leave, because another process accepts new ones, or the process is ending.
     public var isEnding = false
     /// Whether the process is ending. Nothing waits for a next master then.
@@ -90,7 +90,6 @@ public final class LoopContext {
     package internal(set) var accessLog: LinePace?
     /// Nil without limits on the rate of commands.
     public internal(set) var rates: ClientRates?
-    /// Where the clients have written.
     public private(set) lazy var writes = ClientWrites(self)
     public private(set) lazy var markers = MarkerCollector(self)
     public var reads = ClientReads()

@@ -3,7 +3,7 @@ import Forwarding
 
 /// Tells whether a loop without links to a server could serve a new client as well as a loop with some. Redis checks `maxclients` and the
 /// password only for a new connection.
-public struct LinkTrial {
+public enum LinkTrial {
     public enum Verdict {
         case serves
         /// The waiters of this pool are notified when its handshake ends.
@@ -14,12 +14,8 @@ public struct LinkTrial {
     /// How long a failed handshake speaks for the next ones.
     private static let validMilliseconds: Int = 1000
 
-    private let pool: UpstreamPool
-
-    public init(for pool: UpstreamPool) { self.pool = pool }
-
     /// Opens the links that it needs for its verdict.
-    public func verdict() -> Verdict {
+    public static func verdict(for pool: UpstreamPool) -> Verdict {
         guard let group = pool.serverGroup else { return verdict(at: pool) }
         var worst = Verdict.serves
         for server in group.servers {
@@ -32,12 +28,12 @@ public struct LinkTrial {
         return worst
     }
 
-    private func verdict(at server: UpstreamPool) -> Verdict {
+    private static func verdict(at server: UpstreamPool) -> Verdict {
         let links = server.links
         let hasLink = links.all.count > links.settlingCount + server.access.probe.settledCount
         let othersHaveLinks = server.census.linkCount > links.all.count
         guard !hasLink, othersHaveLinks, server.hasRoute else { return .serves }
-        if links.failedAt > server.loop.nowMilliseconds - Self.validMilliseconds {
+        if links.failedAt > server.loop.nowMilliseconds - validMilliseconds {
             return links.isServerFull || links.areRefused ? .isRefused : .serves
         }
         if links.settlingCount == 0 {

@@ -70,8 +70,7 @@ public final class MasterWaiters {
 
     /// The same at the end of the turn, when the next idle link may be opened too.
     func wakeLater() {
-        guard !isWakingDue else { return }
-        isWakingDue = true
+        guard !exchange(&isWakingDue, with: true) else { return }
         pool.loop.atTurnEnd { [self] in
             isWakingDue = false
             pool.idle.warmUp()

@@ -102,8 +102,9 @@ public final class UpstreamPool {
     /// When the last pause has ended, in monotonic milliseconds.
     private var lastPausedAt: Int = .min
     var outage: Outage
-    /// A cluster keeps those of its nodes, because a client waits for the former master of a shard, and then for the next.
-    private var heldClients = HeldClients()
+    /// The clients that have waited in the present outage, by slot, so that the number of connections bounds the size. A cluster keeps those
+    /// of its nodes, because a client waits for the former master of a shard, and then for the next.
+    private var heldClients: [UInt32: RequestLedger.Owner] = [:]
     public private(set) lazy var links = PoolLinks(self)
     public private(set) lazy var sharedLinks = SharedLinks(self)
     public private(set) lazy var dedicatedLinks = DedicatedLinks(self)
@@ -387,10 +388,11 @@ public final class UpstreamPool {
     /// When a sweep last found that, in monotonic milliseconds.
     public private(set) var lackedMasterAt: Int = .min
 
-    /// Counts a client that begins to wait, if it waits for a master. After the hold it is refused, and does not wait.
+    /// Counts a client that begins to wait, if it waits for a master, and once in an outage. After the hold it is refused, and does not wait.
     func countAsHeld(_ client: RequestLedger.Owner?) {
-        guard let client, lacksMaster, !isGivenUp, (clusterPool ?? self).heldClients.insert(client) else { return }
-        counters.clientsHeld += 1
+        guard let client, lacksMaster, !isGivenUp else { return }
+        let isNew: Bool = (clusterPool ?? self).heldClients.updateValue(client, forKey: client.slot) != client
+        if isNew { counters.clientsHeld += 1 }
     }
 
     /// Counts the clients that were already waiting when the master went.
@@ -407,7 +409,7 @@ public final class UpstreamPool {
     /// The outage of several servers is over when each of their masters is there.
     func forgetHeldClientsIfServed() {
         guard !heldClients.isEmpty, !lacksMaster, !(serverGroup?.awaitsMaster ?? false) else { return }
-        heldClients = HeldClients()
+        heldClients = [:]
     }
 
     /// Sends nothing more, and keeps the links, until the route is opened again or fenced.

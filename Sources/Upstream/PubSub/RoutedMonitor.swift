@@ -34,7 +34,6 @@ final class RoutedMonitor {
             let listener = router.makeListener(at: node)
             listeners[node] = (listener, Monitor(router.context.pools[node].census))
             listener.received = { [unowned self] in received($0, $1, from: node) }
-            listener.missedMessages = { [weak router] in router?.receiver?.missedMessages() }
             listener.state.options.isMonitoring = true
             listener.flush()
         }

@@ -183,7 +183,6 @@ final class RoutedSubscriptions {
         let listener = router.makeListener(at: node)
         listeners[node] = listener
         listener.received = { [unowned self] in received($0, $1, from: node, in: pool) }
-        listener.missedMessages = { [weak router] in router?.receiver?.missedMessages() }
         listener.lost = { [unowned self] in
             noteDoubt()
             moveHomes()

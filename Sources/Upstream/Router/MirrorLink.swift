@@ -186,9 +186,7 @@ final class MirrorLink {
         queue += requests
         queuedCount += count
         queuedReplyCount += replyCount
-        guard !isWanted else { return }
-        isWanted = true
-        link.start()
+        if !exchange(&isWanted, with: true) { link.start() }
     }
 
     func stop() { link.stop() }

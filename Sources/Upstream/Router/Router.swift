@@ -88,7 +88,7 @@ public final class Router: MasterWaiter {
         number = ClientNumber(loop: context.index, holder)
         busySince = context.loop.nowMilliseconds
         session.scripts = group.scripts.wrapped
-        links.serve(self)
+        links.served = self
         group.add(self)
         context.routers[holder] = self
     }
@@ -197,6 +197,7 @@ public final class Router: MasterWaiter {
         state.database = 0
         let listener = SubscriberLink(context.pools[node], as: state)
         listener.link.gaveUp = { [weak listener] in listener?.flush() }
+        listener.missedMessages = { [weak self] in self?.receiver?.missedMessages() }
         return listener
     }
 
@@ -519,7 +520,6 @@ public final class Router: MasterWaiter {
         }
     }
 
-    /// Continues after replies have arrived.
     func repliesArrived() {
         guard !isClosed else { return endUnlessMirrorsWait() }
         if progress.place != session.nextAnsweredPlace {

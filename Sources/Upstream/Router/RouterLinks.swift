@@ -27,7 +27,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     let owner: RequestLedger.Owner
     private let context: LoopContext
     /// The group keeps the router until after ``end()``.
-    private unowned var served: Router?
+    unowned var served: Router?
     private var entries: [Entry] = []
     private var lastNumber = 0
     private let replyEnds = ReplyEnds()
@@ -63,8 +63,6 @@ final class RouterLinks: ClusterLinks, FrontConnection {
         owner = context.clients.reserve(countsAsClient: false)
         context.clients.fill(owner, self)
     }
-
-    func serve(_ router: Router) { served = router }
 
     var router: Router {
         guard let served else { preconditionFailure("Cannot use links without their router") }

@@ -23,9 +23,7 @@ public protocol RouterClient: AnyObject {
     func disconnectionInPlaceOfError(awaitsData: Bool) -> CloseReason?
     /// The rest of the current reply is lost. Returns whether its beginning could be forgotten: then the request is answered anew.
     func forgetsBegunReply() -> Bool
-    /// The current reply is a large one.
     func receivesLargeReply()
-    /// The router takes the next piece of a request.
     func routerTakesPiece()
     /// The client must be disconnected.
     func routerDisconnects(_ reason: CloseReason)
@@ -79,7 +77,6 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
     private var (answeredCount, blockingCount, silentCount) = (0, 0, 0)
     /// The first byte of the current reply; nil if it has not begun.
     private var marker: UInt8?
-    /// Whether the current reply is an ``InsertedError``.
     private var isInsertedError = false
     private(set) var lastWasError = false
     /// One request at a time is timed: its number, and when it came.

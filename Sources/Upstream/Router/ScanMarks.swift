@@ -39,7 +39,7 @@ struct ScanMarks {
             return !incomplete.contains { $0.serverGroup?.hasGivenUpShard ?? false }
         }
         guard let server, !server.isGivenUp else { return false }
-        return switch link(to: server, state, slot: slot) {
+        return switch server.acceptance(of: group.linkState(for: state, at: server), slot: slot) {
         case .ready(let link): !link.knowsIssuer(slot: slot)
         case .waiting: true
         case .refused, .accessChanged, .exhausted: false
@@ -88,9 +88,5 @@ struct ScanMarks {
 
     private func issuer(_ server: UpstreamPool, _ state: SessionState, slot: Int) -> OpenScans.Issuer {
         server.issuer(askedAs: group.linkState(for: state, at: server), slot: slot) ?? server.unidentifiedIssuer
-    }
-
-    private func link(to server: UpstreamPool, _ state: SessionState, slot: Int) -> SharedLinkAnswer {
-        server.acceptance(of: group.linkState(for: state, at: server), slot: slot)
     }
 }

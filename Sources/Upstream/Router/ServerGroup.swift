@@ -133,7 +133,6 @@ public final class ServerGroup: MasterWaiter {
     /// Whether any shard of its cluster has been without a master for longer than the hold.
     var hasGivenUpShard: Bool { pool.hasOutlastedHold(vacancy) || servers.contains(where: \.isGivenUp) }
 
-    /// Whether commands wait for one of its masters.
     var awaitsMaster: Bool { servers.contains { $0.lacksMaster && !$0.isGivenUp } }
 
     /// Returns the policy for requests to one of its pools, or to any for nil.

@@ -242,8 +242,7 @@ final class StreamedRequest: UpstreamLinkOwner {
     var awaitedReplyCount: Int? { if case .sending = phase { 1 } else { 0 } }
 
     func owedReplyCount(on link: UpstreamLink) -> Int {
-        guard case .sending = phase, isReadWhole, link.heldBackBytes == 0 else { return 0 }
-        return 1
+        if case .sending = phase, isReadWhole, link.heldBackBytes == 0 { 1 } else { 0 }
     }
 
     func linkDrained(_ link: UpstreamLink) { router.proceed() }
