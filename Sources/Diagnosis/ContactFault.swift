@@ -18,13 +18,12 @@ package struct ContactFault: Sendable, CustomStringConvertible {
     static let announcedAddressStep: Fix.Step =
         "If it runs, but its announced address cannot be reached from here, set redis.address_map, or correct its announce-ip."
 
-    let kind: ServerFailure.Kind
+    var kind: ServerFailure.Kind { failure.kind }
     private let failure: ServerFailure
     private let contact: ContactSettings
 
     /// Returns nil if `failure` has many likely causes.
     package init?(_ failure: ServerFailure, _ contact: ContactSettings) {
-        kind = failure.kind
         self.failure = failure
         self.contact = contact
         guard explanation(of: "") != nil else { return nil }

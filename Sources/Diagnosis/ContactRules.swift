@@ -8,16 +8,13 @@ struct ContactRules {
     let pool: PoolEvidence
     let list: FindingList
 
-    /// The servers that should be masters.
-    private var masters: [ServerEvidence] { pool.groups.map(\.master) + pool.candidates }
-
     func apply() {
         for (address, fault) in pool.ownPorts.sorted(by: { $0.key < $1.key }) where !pool.listedProxies.contains(address) {
             let problem: String = "\(address) is Mastergate's own port, so Mastergate cannot start on this machine"
             list.add(.cannotConnect, .critical, at: address, among: [address], problem, fix: fault.fix(doOthersAccept: false))
         }
         checkSentinels()
-        masters.forEach(checkLogins)
+        pool.masters.forEach(checkLogins)
         checkServers()
     }
 
@@ -30,7 +27,7 @@ struct ContactRules {
     private func checkServers() {
         // A refusing replica stops no command yet. SuccessionRules reports it.
         let areAllRefusing: Bool = !pool.servers.contains(where: \.state.isServing)
-        let servers: [ServerEvidence] = areAllRefusing ? pool.servers + pool.candidates : masters
+        let servers: [ServerEvidence] = areAllRefusing ? pool.servers + pool.candidates : pool.masters
         var seen: Set<String> = []
         var members: [Member] = servers.filter { seen.insert($0.address).inserted }.map { ($0.address, fault(at: $0), isAccepting($0)) }
         if !areAllRefusing { members += pool.groups.flatMap(\.replicas).map { ($0.address, nil, isAccepting($0)) } }
@@ -72,7 +69,7 @@ struct ContactRules {
 
     private func checkLogins(at server: ServerEvidence) {
         for login in server.refusedLogins {
-            let others: [ServerEvidence] = masters.filter { $0.state.isServing && !$0.refusedLogins.contains { $0.settings == login.settings } }
+            let others: [ServerEvidence] = pool.masters.filter { $0.state.isServing && !$0.refusedLogins.contains { $0.settings == login.settings } }
             let atServer: String = "give the server that user and password with ACL SETUSER, and in its configuration"
             let steps: [Fix.Step] =
                 others.isEmpty

@@ -6,9 +6,6 @@ struct OutageRules {
     let pool: PoolEvidence
     let list: FindingList
 
-    /// The servers that should be masters.
-    private var servers: [ServerEvidence] { pool.groups.map(\.master) + pool.candidates }
-
     func apply() {
         for server in pool.candidates where server.state == .loading {
             list.add(.loading, .critical, at: server.address, "\(server.address) is loading its data", fix: ServiceRules.loadingFix)
@@ -28,10 +25,10 @@ struct OutageRules {
             let prefix: String = pool.settings.settingsPrefix
             return ["Correct \(prefix).user, \(prefix).password or the database. The log has the error of Redis."]
         }
-        if let sentinel = servers.first(where: { $0.vitals?.isSentinel == true }) {
+        if let sentinel = pool.masters.first(where: { $0.vitals?.isSentinel == true }) {
             return ["Move \(sentinel.address) to sentinel.addresses (--sentinel)."]
         }
-        guard pool.cluster != nil, let single = servers.first(where: { $0.vitals?.isClusterNode == false }) else { return nil }
+        guard pool.cluster != nil, let single = pool.masters.first(where: { $0.vitals?.isClusterNode == false }) else { return nil }
         return ["Move \(single.address) from the setting cluster to upstream (--upstream)."]
     }
 
@@ -43,8 +40,8 @@ struct OutageRules {
 
     private var fixOfServers: Fix {
         if list.has(.loading) { return ServiceRules.loadingFix }
-        let silent = servers.filter { !$0.state.isServing }
-        guard !silent.isEmpty || servers.isEmpty && !pool.topology.masterState.isServing else { return fixOfAnsweringServers }
+        let silent = pool.masters.filter { !$0.state.isServing }
+        guard !silent.isEmpty || pool.masters.isEmpty && !pool.topology.masterState.isServing else { return fixOfAnsweringServers }
         // A master may die before its first checkup.
         if pool.settings.source == .sentinels, let master = silent.first ?? pool.topology.master.map({ ServerEvidence(address: "\($0.endpoint)") }) {
             return DeadMasterAdvice(pool: pool, list: list).fix(ofSilent: master)
@@ -58,14 +55,14 @@ struct OutageRules {
 
     private var fixOfAnsweringServers: Fix {
         let isUnderWay = pool.reports.contains { $0.isFailingOver }
-        if pool.settings.source == .sentinels, !isUnderWay, let named = servers.first, let master = named.vitals?.master {
+        if pool.settings.source == .sentinels, !isUnderWay, let named = pool.masters.first, let master = named.vitals?.master {
             let quorum: Int = pool.reports.first?.quorum ?? pool.topology.majority
             let check: Fix.Step =
                 "The sentinels name \(named.address), which is a replica of \(master). Go on only if that lasts, and \(master) is the master."
             return Fix([check] + SentinelRules.stepsToMonitor(master, quorum: quorum, as: pool.settings.masterName, at: "each sentinel"))
         }
         guard pool.topology.master == nil, !isUnderWay else { return ["Wait until the change of the master has ended."] }
-        let unread: [ServerEvidence] = servers.filter { $0.vitals == nil }
+        let unread: [ServerEvidence] = pool.masters.filter { $0.vitals == nil }
         guard unread.isEmpty else { return unread.allSatisfy(\.awaitsCheckup) ? ["Check again later."] : .grantRights }
         if pool.cluster != nil {
             return [

@@ -92,6 +92,9 @@ package struct PoolEvidence {
 
     var servers: [ServerEvidence] { groups.flatMap { [$0.master] + $0.replicas } }
 
+    /// The servers that should be masters.
+    var masters: [ServerEvidence] { groups.map(\.master) + candidates }
+
     var reports: [SentinelReport] { sentinels.compactMap(\.report) }
 
     /// Who should take over from a dead master. A forced failover asks the sentinel with the lowest id.

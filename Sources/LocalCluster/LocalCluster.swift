@@ -64,6 +64,12 @@ package final class LocalCluster {
             folder.entrust(process)
             self.process = process
         }
+
+        func connect(password: String, timeoutMilliseconds: Int = 5000, tls: TLSClientContext?) throws -> RESPClient {
+            let client = try RESPClient(port: port, host: host, timeoutMilliseconds: timeoutMilliseconds, tls: tls)
+            if !password.isEmpty { try client.command("AUTH", password) }
+            return client
+        }
     }
 
     package let options: Options
@@ -156,18 +162,11 @@ package final class LocalCluster {
 
     /// Returns an authenticated connection to `node`.
     package func client(_ node: Node, timeoutMilliseconds: Int = 5000) throws -> RESPClient {
-        try connect(node, options.password, timeoutMilliseconds)
+        try node.connect(password: options.password, timeoutMilliseconds: timeoutMilliseconds, tls: context)
     }
 
-    package func sentinelClient(_ node: Node) throws -> RESPClient { try connect(node, options.sentinelPassword, 5000) }
+    package func sentinelClient(_ node: Node) throws -> RESPClient { try node.connect(password: options.sentinelPassword, tls: context) }
 
-    private func connect(_ node: Node, _ password: String, _ timeoutMilliseconds: Int) throws -> RESPClient {
-        let client = try RESPClient(port: node.port, host: node.host, timeoutMilliseconds: timeoutMilliseconds, tls: context)
-        if !password.isEmpty { try client.command("AUTH", password) }
-        return client
-    }
-
-    /// Returns the master's port according to `sentinel`.
     package func masterPort(by sentinel: Node) throws -> UInt16? {
         let address = try sentinelClient(sentinel).command("SENTINEL", "GET-MASTER-ADDR-BY-NAME", options.masterName)
         return address.elements?.last?.text.flatMap(UInt16.init)
@@ -179,9 +178,11 @@ package final class LocalCluster {
     package var sentinelList: String { sentinels.map { "\($0.host):\($0.port)" }.joined(separator: ",") }
 
     /// Kills everything and removes all files.
-    package func stop() {
-        for node in servers + sentinels { node.process?.signal(SIGKILL) }
-        for node in servers + sentinels { node.process?.wait(milliseconds: 2000) }
+    package func stop() { Self.stop(servers + sentinels, in: folder) }
+
+    static func stop(_ nodes: [Node], in folder: TemporaryFolder) {
+        for node in nodes { node.process?.signal(SIGKILL) }
+        for node in nodes { node.process?.wait(milliseconds: 2000) }
         folder.remove()
     }
 

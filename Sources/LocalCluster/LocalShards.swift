@@ -1,5 +1,4 @@
 import EventLoop
-import Glibc
 import RESP
 import Servers
 
@@ -73,7 +72,7 @@ package final class LocalShards {
         }
         for (index, node) in nodes.enumerated() {
             let client = try client(node)
-            try Patience.wait("\(node.name) to know the others") { try information(client, "cluster_known_nodes") == "\(nodes.count)" }
+            try Patience.wait("\(node.name) to know the others") { try information(client)["cluster_known_nodes:"] == "\(nodes.count)" }
             guard index >= Self.masterCount else { continue }
             let master = try self.client(nodes[index % Self.masterCount]).command("CLUSTER", "MYID").text ?? ""
             try Patience.wait("\(node.name) to follow its master") { try client.command("CLUSTER", "REPLICATE", master) == .simpleString("OK") }
@@ -81,7 +80,7 @@ package final class LocalShards {
         for node in nodes {
             let client = try client(node)
             try Patience.wait("\(node.name) to serve") {
-                try information(client, "cluster_state") == "ok"
+                try information(client)["cluster_state:"] == "ok"
                     && client.command("CLUSTER", "NODES").text?.ranges(of: "slave ").count == nodes.count - Self.masterCount
             }
         }
@@ -93,10 +92,7 @@ package final class LocalShards {
         }
     }
 
-    private func information(_ client: RESPClient, _ name: String) throws -> String? {
-        let lines = try client.command("CLUSTER", "INFO").text?.split(whereSeparator: \.isNewline) ?? []
-        return lines.first { $0.hasPrefix(name + ":") }.map { String($0.dropFirst(name.count + 1)) }
-    }
+    private func information(_ client: RESPClient) throws -> ServerInformation { ServerInformation(try client.command("CLUSTER", "INFO")) }
 
     /// Returns the slots that the master at `index` has at the beginning.
     package static func slots(ofMaster index: Int) -> ClosedRange<Int> {
@@ -117,18 +113,12 @@ package final class LocalShards {
 
     /// Returns an authenticated connection to `node`.
     package func client(_ node: LocalCluster.Node, timeoutMilliseconds: Int = 5000) throws -> RESPClient {
-        let client = try RESPClient(port: node.port, host: node.host, timeoutMilliseconds: timeoutMilliseconds, tls: context)
-        if !options.password.isEmpty { try client.command("AUTH", options.password) }
-        return client
+        try node.connect(password: options.password, timeoutMilliseconds: timeoutMilliseconds, tls: context)
     }
 
     /// The addresses of all nodes, in the format of `--cluster`.
     package var nodeList: String { nodes.map { "\($0.host):\($0.port)" }.joined(separator: ",") }
 
     /// Kills everything and removes all files.
-    package func stop() {
-        for node in nodes { node.process?.signal(SIGKILL) }
-        for node in nodes { node.process?.wait(milliseconds: 2000) }
-        folder.remove()
-    }
+    package func stop() { LocalCluster.stop(nodes, in: folder) }
 }

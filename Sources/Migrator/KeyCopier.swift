@@ -70,7 +70,10 @@ final class KeyCopier {
         try align(long, in: database, unreported: [])
         for batch in KeyBatches.forContents(others) {
             let requests = try zip(batch, source.contents(of: batch, in: database)).flatMap { key, contents in
-                if let type = contents.unreadableType { throw foreignType(type, of: key, in: database) }
+                if let type = contents.unreadableType {
+                    let problem = "the key \(Obstacle.name(key, in: database)) has the type \(type), which \(target.title) does not restore"
+                    throw Obstacle("\(problem); give it the source's version and modules, or remove such keys")
+                }
                 return contents.replacement.map { ($0, key) }
             }
             try target.require(requests, in: database)
@@ -81,12 +84,6 @@ final class KeyCopier {
         for stream in long {
             try StreamCopier(stream, in: database, from: source, to: target).align(mayEntriesDiffer: !unreported.contains(stream.key))
         }
-    }
-
-    private func foreignType(_ type: String, of key: Key, in database: Int) -> Obstacle {
-        Obstacle(
-            "the key \(Obstacle.name(key, in: database)) has the type \(type), which \(target.title) does not restore; "
-                + "give it the source's version and modules, or remove such keys")
     }
 
     private func noteChanges(_ keys: [SizedKey], in database: Int) throws {

@@ -10,7 +10,7 @@ import Servers
 /// way the server refuses the fence's transaction, however long this process has stalled.
 final class LeasedPause {
     private let source: Source
-    private let link: ServerLink
+    private var link: ServerLink { source.link }
     private let tripwire: ServerLink
     private let budget: PauseBudget
     private let lease = "\(Marker.prefix)lease:\(UInt64.random(in: 0...UInt64.max))"
@@ -18,7 +18,6 @@ final class LeasedPause {
 
     init(_ source: Source, _ budget: PauseBudget) throws {
         self.source = source
-        link = source.link
         tripwire = try source.openLink()
         self.budget = budget
     }

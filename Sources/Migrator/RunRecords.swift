@@ -1,3 +1,4 @@
+import Bytes
 import Migration
 import RESP
 
@@ -64,9 +65,7 @@ final class RunRecords {
     private func entries(at master: ServerLink) throws -> [MoveRecord.Entry] { record.entries(in: try master.call(MoveRecord.query), about: subject) }
 
     /// Returns the record under each name that it has.
-    private func names() throws -> [MoveRecord] {
-        try readAll().reduce(into: [record]) { names, entry in if !names.contains(entry.record) { names.append(entry.record) } }
-    }
+    private func names() throws -> [MoveRecord] { try ([record] + readAll().map(\.record)).distinct }
 
     private func ledgerPages() throws -> [(master: ServerLink, name: String)] {
         let names = try names()

@@ -32,7 +32,6 @@ package struct ClusterState: Sendable, Equatable {
 
     /// In the order of their first slots.
     package var shards: [Shard]
-    /// The slots that no master owns.
     package var unownedSlots: [ClosedRange<Int>]
     /// Whether every known node has answered or failed to.
     package var isComplete: Bool

@@ -95,7 +95,6 @@ package struct FailoverTimeline: Sendable {
     private let entriesMax: Int
     /// The completed records, oldest first.
     package private(set) var records: [FailoverRecord] = []
-    /// The record in progress.
     package private(set) var current: FailoverRecord?
     /// Start of the record in progress, or of the last one.
     private var beganAt = 0

@@ -31,7 +31,6 @@ package struct StatusFacts: Sendable {
         package var losses: [WriteLoss] = []
         /// What its rules have done, if it stands for other pools.
         package var rules: RuleFigures?
-        /// Reads that each replica has got.
         package var replicaReads: [(address: String, count: Int)] = []
         /// The masters, if this is a whole cluster.
         package var cluster: ClusterState?

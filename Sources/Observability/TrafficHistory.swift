@@ -1,6 +1,5 @@
 /// What the loops did in the last quarter of an hour, in steps, for the charts of the status page. Pure.
 package struct TrafficHistory: Sendable {
-    /// One step.
     package struct Step: Sendable, Equatable {
         package var commands = 0
         package var errors = 0

@@ -4,7 +4,6 @@ import Certificates
 import EventLoop
 import Settings
 
-/// `mastergate check-config`: prints `ok`, or the errors with their places.
 struct CheckConfigCommand: ParsableCommand, SettingsOptions {
     static let configuration = CommandConfiguration(
         commandName: "check-config", abstract: "Check the configuration, and print ok or each error with its place.",

@@ -3,7 +3,6 @@ import ArgumentParser
 import EventLoop
 import Settings
 
-/// `mastergate convert-config webdis.json`: prints the same settings as YAML for Mastergate.
 struct ConvertConfigCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "convert-config", abstract: "Print a webdis.json as a configuration file of Mastergate.",

@@ -6,7 +6,6 @@ import EventLoop
 import Glibc
 import Settings
 
-/// `mastergate doctor`: examines the servers of a configuration.
 struct DoctorCommand: ParsableCommand, SettingsOptions {
     static let configuration = CommandConfiguration(
         commandName: "doctor", abstract: "Check the servers and sentinels: will the next failover work?",

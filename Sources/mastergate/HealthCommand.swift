@@ -20,7 +20,6 @@ struct HealthCommand: ParsableCommand {
     }
 }
 
-/// `mastergate status`: the state of masters, sentinels and replicas.
 struct StatusCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status", abstract: "Print the master, the sentinels, the replicas, the last failovers and the findings.")

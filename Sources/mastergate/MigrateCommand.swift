@@ -4,7 +4,6 @@ import Migration
 import Migrator
 import Settings
 
-/// `mastergate migrate`: moves a pool's data and clients to the pool that its `moves_to` names.
 struct MigrateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "migrate", abstract: "Copy a live dataset to the pool that moves_to names, and cut over with clients connected.",

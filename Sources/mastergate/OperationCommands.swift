@@ -74,7 +74,6 @@ extension ArgumentHelp {
     fileprivate static var noPool: ArgumentHelp { ArgumentHelp("Has no effect, because this command is for the whole process", valueName: "name") }
 }
 
-/// `mastergate failover`: moves the master to a replica while clients wait.
 struct FailoverCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "failover", abstract: "Move the master to a replica, while commands wait.",
@@ -102,7 +101,6 @@ struct AllowRestoreCommand: ParsableCommand {
     }
 }
 
-/// `mastergate pause`: holds commands back.
 struct PauseCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pause", abstract: "Make all commands wait until `mastergate resume`.",
@@ -115,7 +113,6 @@ struct PauseCommand: ParsableCommand {
     func run() throws { try admin.give("pause", to: masterName) }
 }
 
-/// `mastergate resume`: lets commands continue.
 struct ResumeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(commandName: "resume", abstract: "End a pause.")
     @OptionGroup var admin: AdminOptions
@@ -132,7 +129,6 @@ struct ReloadCommand: ParsableCommand {
     func run() throws { try admin.give("reload", to: masterName) }
 }
 
-/// `mastergate upgrade`: replaces the running program without interrupting clients.
 struct UpgradeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "upgrade", abstract: "Start the newly installed program, and hand the ports over to it without a failed request.",

@@ -2,7 +2,6 @@ import ArgumentParser
 import EventLoop
 import Settings
 
-/// `mastergate rules`: about the rules of a configuration and of documents.
 struct RulesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rules", abstract: "Explain the routes, mirrors and faults of a configuration.", subcommands: [ExplainRulesCommand.self])

@@ -3,7 +3,6 @@ import EventLoop
 import Proxy
 import Settings
 
-/// `mastergate run`: serves until stopped.
 struct RunCommand: ParsableCommand, SettingsOptions {
     static let configuration = CommandConfiguration(commandName: "run", abstract: "Run the proxy. This is the default command.")
 

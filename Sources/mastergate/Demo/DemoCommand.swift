@@ -2,7 +2,6 @@ import ArgumentParser
 import EventLoop
 import LocalCluster
 
-/// `mastergate demo`: a complete Redis with sentinels, or a Redis Cluster, on this machine, and Mastergate in front of it.
 struct DemoCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "demo",
