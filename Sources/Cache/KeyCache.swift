@@ -143,9 +143,7 @@ public struct KeyCache {
     /// - Parameters:
     ///   - key: where the key is in the request.
     ///   - now: monotonic milliseconds.
-    public mutating func read(
-        _ request: Span<UInt8>, key: Range<Int>, _ state: SessionState, for client: RequestLedger.Owner, now: Int
-    ) -> Answer {
+    public mutating func read(_ request: Span<UInt8>, key: Range<Int>, _ state: SessionState, for client: RequestLedger.Owner, now: Int) -> Answer {
         let hasWaited = handed?.client == client
         let isAwaited = hasWaited && handed?.question.take()?.isSame(request, state) == true
         if isAwaited, let handed, !handed.mayWait { return handed.reply.map { .reply($0[...], age: nil) } ?? .ask }

@@ -23,9 +23,7 @@ package final class MastergateProcess {
         httpPort = try Self.port(preferringUsualPorts ? 7379 : nil)
         adminPort = try Self.port(preferringUsualPorts ? 9379 : nil)
         logPath = "\(folder.path)/mastergate-\(respPort).log"
-        let ports = [
-            "--listen", "127.0.0.1:\(respPort)", "--http", "127.0.0.1:\(httpPort)", "--admin", "127.0.0.1:\(adminPort)",
-        ]
+        let ports = ["--listen", "127.0.0.1:\(respPort)", "--http", "127.0.0.1:\(httpPort)", "--admin", "127.0.0.1:\(adminPort)"]
         process = try ChildProcess(launcher + [executable] + ports + arguments, output: .file(logPath))
         folder.entrust(process)
     }

@@ -13,8 +13,7 @@ package final class RESPClient {
         port: UInt16, host: String = "127.0.0.1", timeoutMilliseconds: Int = 10_000, tls: TLSClientContext? = nil, serverName: String? = nil
     ) throws {
         guard let ip = IPAddress(host) else { throw IOError("connect", detail: "\(host) is no address") }
-        stream = try BlockingStream(
-            SocketAddress(ip, port: port), timeoutMilliseconds: timeoutMilliseconds, tls: tls, serverName: serverName ?? host)
+        stream = try BlockingStream(SocketAddress(ip, port: port), timeoutMilliseconds: timeoutMilliseconds, tls: tls, serverName: serverName ?? host)
     }
 
     /// Sends a command and waits for its reply.

@@ -50,18 +50,14 @@ package enum Server {
     private static let lastLinesMilliseconds = 1000
 
     /// - Parameter started: called once all listeners are bound.
-    private static func serve(
-        _ configuration: Configuration, _ file: LogFile?, _ log: Logger, _ version: String, started: () -> Void
-    ) throws {
+    private static func serve(_ configuration: Configuration, _ file: LogFile?, _ log: Logger, _ version: String, started: () -> Void) throws {
         let settings = configuration.current.settings
         try configuration.logWriter.start()
         SystemLimits.ignoreBrokenPipes()
         let files = SystemLimits.raiseFileLimit()
         let loop = try EventLoop()
         let life = try ServerLife(loop, configuration, version: version, log)
-        log.notice(
-            "starting",
-            metadata: ["version": "\(version)", "loops": "\(life.loopCount)", "open_files_max": "\(files)"])
+        log.notice("starting", metadata: ["version": "\(version)", "loops": "\(life.loopCount)", "open_files_max": "\(files)"])
         let budget = DescriptorBudget(files: files, loops: life.loopCount, settings)
         budget.warn(log, files: files, configuration.current)
         try life.start(budget)
@@ -185,9 +181,7 @@ private final class ServerLife {
             loads.append(load)
             workers.append(
                 try LoopThread(name: "worker-\(index)") { [settings, log, plan = control.plan, loopCount] loop, own in
-                    Worker(
-                        loop, index: index, of: loopCount, settings, plan, mailbox: own, control: door, load: load, budget: budget,
-                        log: log)
+                    Worker(loop, index: index, of: loopCount, settings, plan, mailbox: own, control: door, load: load, budget: budget, log: log)
                 } failed: { [log, writer = configuration.logWriter] error in
                     log.critical("a worker loop did not start", metadata: ["loop": "\(index)", "error": "\(error)"])
                     writer.flush(milliseconds: 1000)

@@ -107,9 +107,7 @@ public struct ReplyReader: Sendable {
         }
     }
 
-    private mutating func text(
-        _ count: Int, body: Int, in bytes: Span<UInt8>, _ token: (Range<Int>) -> ReplyToken
-    ) -> ReplyToken? {
+    private mutating func text(_ count: Int, body: Int, in bytes: Span<UInt8>, _ token: (Range<Int>) -> ReplyToken) -> ReplyToken? {
         guard count >= 0, bytes.count - body >= count, bytes.count - body - count >= 2 else { return nil }
         offset = body + count + 2
         return token(body..<(body + count))

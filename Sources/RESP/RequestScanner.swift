@@ -262,8 +262,7 @@ public struct RequestScanner: Sendable {
                 let contentEnd = index > 0 && bytes[index - 1] == ASCII.carriageReturn ? index - 1 : index
                 self = RequestScanner()
                 if contentEnd == 0 { return .nothing(byteCount: index + 1) }
-                return .complete(
-                    RequestFrame(byteCount: index + 1, argumentCount: 0, name: 0..<0, second: 0..<0, isInline: true))
+                return .complete(RequestFrame(byteCount: index + 1, argumentCount: 0, name: 0..<0, second: 0..<0, isInline: true))
             }
             index &+= 1
             if index > limits.inlineBytesMax { return fail(.tooBigInline) }

@@ -29,9 +29,7 @@ struct JSONWriter: JSONListWriter {
         return value(token, in: bytes, depth: 0, to: &output)
     }
 
-    private mutating func shaped(
-        _ token: ReplyToken, as shape: ReplyShape, in bytes: Span<UInt8>, to output: inout [UInt8]
-    ) -> Bool {
+    private mutating func shaped(_ token: ReplyToken, as shape: ReplyShape, in bytes: Span<UInt8>, to output: inout [UInt8]) -> Bool {
         switch shape {
         case .plain: false
         case .fieldsAndValues: fieldsAndValues(token, in: bytes, depth: 0, to: &output)

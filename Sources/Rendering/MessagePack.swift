@@ -57,9 +57,7 @@ enum MessagePack {
         return true
     }
 
-    private static func appendHead(
-        _ count: Int, short: UInt8, shortMax: Int, medium: UInt8, long: UInt8, to output: inout [UInt8]
-    ) -> Bool {
+    private static func appendHead(_ count: Int, short: UInt8, shortMax: Int, medium: UInt8, long: UInt8, to output: inout [UInt8]) -> Bool {
         if count <= shortMax {
             output.append(short | UInt8(truncatingIfNeeded: count))
         } else if let count = UInt16(exactly: count) {

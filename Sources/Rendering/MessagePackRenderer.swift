@@ -71,9 +71,7 @@ private struct MessagePackWriter {
         return MessagePack.append(string: text, to: &output)
     }
 
-    private mutating func aggregate(
-        _ all: AggregateElements, isMap: Bool, in bytes: Span<UInt8>, depth: Int, to output: inout [UInt8]
-    ) -> Bool {
+    private mutating func aggregate(_ all: AggregateElements, isMap: Bool, in bytes: Span<UInt8>, depth: Int, to output: inout [UInt8]) -> Bool {
         guard depth < ReplyNesting.depthMax else { return false }
         var open: Int?
         if case .counted(let count) = all {

@@ -46,9 +46,7 @@ private struct TextWriter {
     let findsLineBreaks: Bool
     var hasLineBreak: Bool = false
 
-    mutating func value(
-        _ token: ReplyToken, in bytes: Span<UInt8>, separator: Span<UInt8>, depth: Int, to output: inout [UInt8]
-    ) -> Bool {
+    mutating func value(_ token: ReplyToken, in bytes: Span<UInt8>, separator: Span<UInt8>, depth: Int, to output: inout [UInt8]) -> Bool {
         if var elements = token.aggregate?.elements {
             guard depth < ReplyNesting.depthMax else { return false }
             while let element = reader.nextElement(of: &elements, in: bytes, depth: depth) {

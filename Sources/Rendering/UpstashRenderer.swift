@@ -26,17 +26,13 @@ public struct UpstashRules: Equatable, Sendable {
 /// Sources: https://upstash.com/docs/redis/features/restapi, upstash-redis 1.8.0 (PyPI).
 public enum UpstashRenderer {
     /// Appends the result of one command from `reply`, its complete reply. The response to a pipeline is a list of these.
-    public static func append(
-        _ reply: Span<UInt8>, rules: UpstashRules = UpstashRules(), to output: inout [UInt8]
-    ) -> RenderOutcome {
+    public static func append(_ reply: Span<UInt8>, rules: UpstashRules = UpstashRules(), to output: inout [UInt8]) -> RenderOutcome {
         render(reply, rules: rules, to: &output) { $0.answer($1, in: $2, depth: 0, to: &$3) }
     }
 
     /// Appends the result of a transaction from `reply`, the complete reply to its EXEC: a list with one result for each command,
     /// or a single result if EXEC failed or did nothing.
-    public static func appendTransaction(
-        _ reply: Span<UInt8>, rules: UpstashRules = UpstashRules(), to output: inout [UInt8]
-    ) -> RenderOutcome {
+    public static func appendTransaction(_ reply: Span<UInt8>, rules: UpstashRules = UpstashRules(), to output: inout [UInt8]) -> RenderOutcome {
         render(reply, rules: rules, to: &output) { $0.answers($1, in: $2, to: &$3) }
     }
 

@@ -15,9 +15,7 @@ public enum WebSocketHandshake {
     ///   - version: the value of `Sec-WebSocket-Version`; empty if there is none.
     ///   - key: the value of `Sec-WebSocket-Key`; empty if there is none.
     ///   - isLenient: whether to ignore the version, as Webdis does.
-    public static func refusal(
-        isGet: Bool, minorVersion: Int, version: Span<UInt8>, key: Span<UInt8>, isLenient: Bool = false
-    ) -> Refusal? {
+    public static func refusal(isGet: Bool, minorVersion: Int, version: Span<UInt8>, key: Span<UInt8>, isLenient: Bool = false) -> Refusal? {
         guard isGet, minorVersion >= 1 else { return Refusal(status: 400, message: "a WebSocket begins with GET and HTTP/1.1") }
         guard key.count > 0 else { return Refusal(status: 400, message: "Sec-WebSocket-Key is missing") }
         guard let decoded = Base64.decode(key), decoded.count == 16 else {

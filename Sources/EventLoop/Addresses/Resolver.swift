@@ -10,9 +10,7 @@ public enum Resolver {
 
     /// Resolves all addresses of `endpoint`, in the resolver's order. `done` is called on another thread; or at once if the host
     /// is numeric or the endpoint is a Unix socket.
-    public static func resolve(
-        _ endpoint: Endpoint, _ done: @escaping @Sendable (Result<[SocketAddress], IOError>) -> Void
-    ) {
+    public static func resolve(_ endpoint: Endpoint, _ done: @escaping @Sendable (Result<[SocketAddress], IOError>) -> Void) {
         if let path = endpoint.unixPath {
             let address = SocketAddress(unixPath: path).map { [$0] }
             return done(address.map(Result.success) ?? .failure(IOError("connect to \(endpoint)", ENAMETOOLONG)))

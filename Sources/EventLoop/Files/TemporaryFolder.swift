@@ -27,8 +27,7 @@ public final class TemporaryFolder {
             [ -z "$pids" ] || kill -KILL $pids 2>/dev/null
             rm -rf -- "$1"
             """
-        _ = try ChildProcess(
-            ["sh", "-c", script, "sh", path], output: .file("/dev/null"), standardInput: ends[0])
+        _ = try ChildProcess(["sh", "-c", script, "sh", path], output: .file("/dev/null"), standardInput: ends[0])
     }
 
     deinit { remove() }

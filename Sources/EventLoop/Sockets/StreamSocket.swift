@@ -56,9 +56,7 @@ public final class StreamSocket: SocketEventHandler {
 
     /// Opens a connection to `address`. ``StreamSocketDelegate/streamOpened(_:)`` or `streamClosed` reports the result, never
     /// before this initialiser has returned.
-    public init(
-        _ loop: EventLoop, to address: SocketAddress, options: ConnectOptions, delegate: any StreamSocketDelegate
-    ) {
+    public init(_ loop: EventLoop, to address: SocketAddress, options: ConnectOptions, delegate: any StreamSocketDelegate) {
         self.delegate = delegate
         phase = .connecting
         fd = Simulation.current == nil ? mg_socket(address.family) : -1

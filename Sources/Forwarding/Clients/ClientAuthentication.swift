@@ -64,8 +64,7 @@ public struct ClientAuthentication: Sendable {
             } else {
                 // What follows an unknown option may be a password, so only the option is shown, in printable characters.
                 let shown = option.prefix(32).map { $0 >= 0x20 && $0 < 0x7F ? $0 : UInt8(ascii: "?") }
-                return .refused(
-                    Array("-ERR Syntax error in HELLO option '\(String(decoding: shown, as: UTF8.self))'\r\n".utf8))
+                return .refused(Array("-ERR Syntax error in HELLO option '\(String(decoding: shown, as: UTF8.self))'\r\n".utf8))
             }
         }
         guard isAuthenticated else { return .refused(LocalReply.helloWithoutLogin) }

@@ -130,9 +130,7 @@ public struct GatewayCommand: Equatable {
     }
 
     /// Creates a command that is to be run again: `arguments`, as encoded by this module, presented as `presentation` says.
-    public init(
-        again arguments: [UInt8], database: Int, _ presentation: ReplyPresentation, isRerun: Bool = false, sender: CommandSender? = nil
-    ) {
+    public init(again arguments: [UInt8], database: Int, _ presentation: ReplyPresentation, isRerun: Bool = false, sender: CommandSender? = nil) {
         self.arguments = arguments
         self.sender = sender
         self.isRerun = isRerun

@@ -134,11 +134,9 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
     static let webSocketVersion = GatewayAnswer(
         status: 426, message: "only version 13 of WebSocket is spoken here", fields: "Sec-WebSocket-Version: 13\r\n")
     /// 400: Redis might read a significant word differently (``CommandWords``).
-    static let unreadableWord = GatewayAnswer(
-        status: 400, message: "a command, subcommand or option holds a byte that is no visible ASCII")
+    static let unreadableWord = GatewayAnswer(status: 400, message: "a command, subcommand or option holds a byte that is no visible ASCII")
     /// 403: see ``HelloChannel``.
-    static let helloChannel = GatewayAnswer(
-        status: 403, message: "nobody may publish on the channel by which sentinels say who is the master")
+    static let helloChannel = GatewayAnswer(status: 403, message: "nobody may publish on the channel by which sentinels say who is the master")
     /// 403: see ``OriginRules``.
     static let foreignPage = GatewayAnswer(status: 403, message: "pages of this origin may not use this server; see http.cors_origins")
     /// 502: Redis rejects the user that a rule assigns to this login.

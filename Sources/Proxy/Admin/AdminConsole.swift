@@ -12,8 +12,7 @@ final class AdminConsole {
         var isLast = false
     }
 
-    static let limits = RESPLimits(
-        bulkBytesMax: 1024, argumentCountMax: 16, inlineBytesMax: 1024, unauthenticatedBulkBytesMax: 1024)
+    static let limits = RESPLimits(bulkBytesMax: 1024, argumentCountMax: 16, inlineBytesMax: 1024, unauthenticatedBulkBytesMax: 1024)
 
     private var mayCommand: Bool
     private let token: Secret?

@@ -4,8 +4,7 @@ import RESP
 import Sentinel
 
 final class SentinelFrontConnection: StreamSocketDelegate {
-    private static let limits = RESPLimits(
-        bulkBytesMax: 1024, argumentCountMax: 128, inlineBytesMax: 1024, unauthenticatedBulkBytesMax: 1024)
+    private static let limits = RESPLimits(bulkBytesMax: 1024, argumentCountMax: 128, inlineBytesMax: 1024, unauthenticatedBulkBytesMax: 1024)
     private static let unreadBytesMax = 256 << 10
 
     private let front: SentinelFront

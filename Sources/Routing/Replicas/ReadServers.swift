@@ -116,9 +116,7 @@ public struct ReadServers: Sendable, Equatable {
         return last == 0 ? 0 : last + 1
     }
 
-    private func chooseAnew(
-        _ history: inout History, turn: Int, now: Int, hasMaster: Bool, isServing: (ClusterMap.Node) -> Bool
-    ) -> Choice {
+    private func chooseAnew(_ history: inout History, turn: Int, now: Int, hasMaster: Bool, isServing: (ClusterMap.Node) -> Bool) -> Choice {
         // The next server may be behind the former one.
         if isConsistent, history.server != History.nobody { history.leftAt = now }
         history.server = History.nobody

@@ -115,8 +115,7 @@ struct SettingsValidation {
             for name in names where owners[name] == nil { owners[name] = service.name }
             guard let twin, !resolved.keys(.services, service.name).isEmpty, !resolved.documentedServices.contains(service.name) else { continue }
             let place = resolved.keys(.services, service.name).first.map { resolved.source(of: $0) } ?? .standard
-            errors.append(
-                SettingsError(place, key: "services.\(service.name)", "goes by a name of the service \(twin); letter case does not count"))
+            errors.append(SettingsError(place, key: "services.\(service.name)", "goes by a name of the service \(twin); letter case does not count"))
         }
     }
 

@@ -25,8 +25,7 @@ struct ServiceAddresses {
             if let resolution = Self.resolution(text) {
                 resolutions[resolution.host, default: []].append(resolution)
             } else {
-                errors.append(
-                    SettingsError(.flag("--resolve"), key: "resolve", "expected host:port:address:port, found \(QuotedText.message(text))"))
+                errors.append(SettingsError(.flag("--resolve"), key: "resolve", "expected host:port:address:port, found \(QuotedText.message(text))"))
             }
         }
         for object in objects {

@@ -11,8 +11,7 @@ package struct FrontTLSKeys: Sendable {
         address = SettingKey("\(section).tls_address", flag: "\(section)-tls", .listeners, default: "off", isReloadable: false, addressSummary)
         certificate = .pemFile("\(section).tls_cert", "the certificate that \(clients) get, followed by its intermediate certificates")
         key = .pemFile("\(section).tls_key", "the private key of that certificate")
-        clientAuthority = .pemFile(
-            "\(section).tls_client_ca", "the CA that signs the certificates of \(clients); empty to ask for no certificates")
+        clientAuthority = .pemFile("\(section).tls_client_ca", "the CA that signs the certificates of \(clients); empty to ask for no certificates")
         clientAuthentication = SettingKey(
             "\(section).tls_client_auth", .choice(["required", "optional"]), default: "required", isReloadable: false,
             "With tls_client_ca: whether every client needs a certificate")

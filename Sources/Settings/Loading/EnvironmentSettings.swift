@@ -44,8 +44,7 @@ enum EnvironmentSettings {
             let unquoted = InputText.unquoted(text)
             // Quotes can be a part of a secret, so they stay; but a comma between them would hide them.
             if key.type == .secrets, unquoted?.contains(",") == true {
-                errors.append(
-                    SettingsError(.environment(name), key: key.path, "the list is in quotes, which would be parts of secrets; remove them"))
+                errors.append(SettingsError(.environment(name), key: key.path, "the list is in quotes, which would be parts of secrets; remove them"))
             }
             entries.append(SettingEntry(key, text: key.type.isSecret ? text : unquoted ?? text, .environment(name)))
         }

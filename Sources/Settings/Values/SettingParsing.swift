@@ -110,9 +110,7 @@ extension SettingType {
         return endpoint
     }
 
-    private func within(
-        _ range: ClosedRange<Int>, _ value: Int, _ show: (Int) -> String
-    ) throws(SettingFault) -> Int {
+    private func within(_ range: ClosedRange<Int>, _ value: Int, _ show: (Int) -> String) throws(SettingFault) -> Int {
         guard range.contains(value) else {
             throw SettingFault("must be from \(show(range.lowerBound)) to \(show(range.upperBound)), is \(show(value))")
         }

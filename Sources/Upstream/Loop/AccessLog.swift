@@ -19,9 +19,7 @@ extension LoopContext {
         guard accessLog?.takes(now: loop.nowMilliseconds) == true else { return }
         let name = words.first?.uppercased() ?? ""
         let command = words.count > 1 && settings.admin.hidesKeys != true ? name + " " + ShownKey.beginning(words[1]) : name
-        var metadata: Logger.Metadata = [
-            "front": "\(client.front)", "peer": "\(client.address)", "command": "\(command)", "us": "\(microseconds)",
-        ]
+        var metadata: Logger.Metadata = ["front": "\(client.front)", "peer": "\(client.address)", "command": "\(command)", "us": "\(microseconds)"]
         if !client.user.isEmpty { metadata["user"] = "\(client.user)" }
         metadata.name(forwarded: forwarded)
         if let status { metadata["status"] = "\(status)" }

@@ -15,8 +15,7 @@ public final class PromotionConnections {
         prepared.removeAll { $0.isOver }
         guard pool.context.demand == .expected else { return }
         guard pool.tls != nil, prepared.count < Self.preparedMax, !prepared.contains(where: { $0.address == address }) else { return }
-        prepared.append(
-            PreparedConnections(pool.loop, to: address, pool.connectOptions(serverName: serverName), count: PoolLinks.firstHandshakesMax))
+        prepared.append(PreparedConnections(pool.loop, to: address, pool.connectOptions(serverName: serverName), count: PoolLinks.firstHandshakesMax))
     }
 
     /// Closes connections that no link may take over any longer.

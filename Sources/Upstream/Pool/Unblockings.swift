@@ -23,9 +23,7 @@ final class Unblockings {
     /// - Parameters:
     ///   - links: those with a blocking command, and their ids at the server.
     ///   - makeMessenger: returns an idle link or a new one; nil if there is none.
-    @discardableResult func begin(
-        _ links: [(link: UpstreamLink, id: Int)], makeMessenger: (any UpstreamLinkOwner) -> UpstreamLink?
-    ) -> Unblocking? {
+    @discardableResult func begin(_ links: [(link: UpstreamLink, id: Int)], makeMessenger: (any UpstreamLinkOwner) -> UpstreamLink?) -> Unblocking? {
         guard let unblocking = Unblocking(pool, links: links, makeMessenger: makeMessenger) else { return nil }
         all.append(unblocking)
         return unblocking

@@ -183,7 +183,7 @@ final class ConnectionState {
 
     // MARK: Events
 
-    /// See ``Router/restore(_:on:)``.
+    /// See ``Router/restore(_:on:after:)``.
     func restore(_ state: LinkState, on link: UpstreamLink?, after lost: (pool: Int, server: ServerTrace)?) {
         flags.isNotEvicted = state.options.isNotEvicted
         flags.isNotTouching = state.options.isNotTouching

@@ -82,8 +82,7 @@ public final class Router: MasterWaiter {
         (self.group, self.client, context) = (group, client, group.context)
         links = RouterLinks(group.pool)
         output = RouterOutput(group.pool, receiver, client: client)
-        session = ClusterSession(
-            links, output, group.map, crossSlotBytesMax: group.pool.settings.redis.crossSlotBytesMax)
+        session = ClusterSession(links, output, group.map, crossSlotBytesMax: group.pool.settings.redis.crossSlotBytesMax)
         let holder = client ?? links.owner
         number = ClientNumber(loop: context.index, holder)
         busySince = context.loop.nowMilliseconds

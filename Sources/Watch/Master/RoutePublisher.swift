@@ -129,8 +129,7 @@ package final class RoutePublisher {
                 closedAtMicroseconds = MonotonicClock.nowMicroseconds()
                 sink.fence(pool: pool, generation: generation)
             case .open(let place, let generation, let doubts):
-                sink.open(
-                    pool: pool, generation: generation, to: place.address, serverName: place.serverName, serversID: serversID, doubts: doubts)
+                sink.open(pool: pool, generation: generation, to: place.address, serverName: place.serverName, serversID: serversID, doubts: doubts)
             case .suspend(let reason): sink.suspend(pool: pool, reason)
             }
         }

@@ -43,9 +43,7 @@ final class RescueAttempt {
     }
 
     /// - Parameter isLoading: whether the master loads. That may take minutes, in which the data of the other servers do not change.
-    func ask(
-        _ servers: Set<Endpoint>, isLoading: Bool, of replacer: any MasterReplacer, _ handler: @escaping (Endpoint, DataInquiry.Event) -> Void
-    ) {
+    func ask(_ servers: Set<Endpoint>, isLoading: Bool, of replacer: any MasterReplacer, _ handler: @escaping (Endpoint, DataInquiry.Event) -> Void) {
         let pause = isLoading ? context.settings.redis.probeIntervalMilliseconds : 0
         let permitTag = replacer.commonTag(at: context) ?? ""
         let markerTag = context.settings.redis.writes.areConfirmed ? context.replication.markerTag : nil
