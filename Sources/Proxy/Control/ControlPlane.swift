@@ -325,11 +325,10 @@ extension ControlPlane: RouteSink {
     func suspend(pool: Int, _ reason: Hold) { for worker in workerMailboxes { worker.post { $0.suspend(pool: pool, reason) } } }
 }
 
-/// Passes the worker loops' reports to the control loop. Each call returns at once; messages arrive in the order sent.
-struct ControlDoor: Sendable {
+/// Passes the worker loops' reports to the control loop.
+struct ControlDoor: ControlEvents {
     let mailbox: Mailbox<ControlPlane>
 
-    /// The loop serves clients with a pool's master in this generation of its route; nil if it does not.
     func loop(_ loop: Int, serves pool: Int, generation: UInt64?) {
         mailbox.post { control in
             control.pools.all[pool].context.routes.loopServes(loop, generation)
@@ -337,7 +336,6 @@ struct ControlDoor: Sendable {
         }
     }
 
-    /// `doubts` is how often the loop has doubted each pool's master. Those that must be confirmed get nothing more from it.
     func loop(_ loop: Int, sleptFor milliseconds: Int, doubts: [Int]) {
         mailbox.post { control in
             for (pool, count) in zip(control.pools.all, doubts) { pool.context.routes.loopDoubted(loop, count: count) }
@@ -345,7 +343,6 @@ struct ControlDoor: Sendable {
         }
     }
 
-    /// The loop received a reply that no usable master gives, and stopped sending to this one. It has done so `count` times.
     func loop(_ loop: Int, doubtedMasterOf pool: Int, count: Int) {
         mailbox.post { control in
             control.pools.all[pool].context.routes.loopDoubted(loop, count: count)
@@ -355,7 +352,6 @@ struct ControlDoor: Sendable {
         }
     }
 
-    /// The same because a new link seems to have reached a master that has restarted.
     func loop(_ loop: Int, suspectsRestartOf pool: Int, doubtCount: Int) {
         mailbox.post { control in
             let context: WatchContext = control.pools.all[pool].context
@@ -369,20 +365,15 @@ struct ControlDoor: Sendable {
         mailbox.post { $0.pools.all[pool].context.replication.asked(request, by: loop) }
     }
 
-    /// The loop has no client, no link and no timer. Its counters stay as they are until it wakes.
     func loop(_ loop: Int, isDormantWith counters: LoopCounters) { mailbox.post { $0.dormantLoops.add(loop, counters) } }
 
-    /// The loop serves nobody until ``Worker/woke()``.
     func loopWakes(_ loop: Int) { mailbox.post { $0.workerMailboxes[loop].post($0.dormantLoops.remove(loop)) } }
 
-    /// A link to the master was lost, or could not be opened.
     func linkFailed(toMasterOf pool: Int) { mailbox.post { $0.pools.all[pool].linkFailed() } }
 
-    /// Asks the masters of a cluster now. `done` is called on the control loop, after a new map has been sent to the workers.
     func checkMap(of pool: Int, _ done: @escaping @Sendable () -> Void) { mailbox.post { $0.pools.all[pool].finder?.checkMap(done) ?? done() } }
 
     func clientGotCrossSlot(at pool: Int) { mailbox.post { $0.health.poolsWithCrossSlot.insert(pool) } }
 
-    /// The master refuses the proxy's password on a link for clients, with this error text; nil once it accepts it again.
     func linksRefused(byMasterOf pool: Int, _ words: String?) { mailbox.post { $0.pools.all[pool].linksRefused(words) } }
 }

@@ -24,7 +24,7 @@ final class Worker {
     private let loop: EventLoop
     private let turns = DurationHistogram()
     private let load: LoopLoad
-    private let control: ControlDoor
+    private let control: any ControlEvents
     /// All worker loops. What one tells another before it answers a client is known there before that client's next request.
     final class Peers { var mailboxes: [Mailbox<Worker>] = [] }
     let peers: Peers
@@ -46,7 +46,7 @@ final class Worker {
 
     init(
         _ loop: EventLoop, index: Int, of loopCount: Int, _ settings: Settings, _ plan: LoopPlan, mailbox: Mailbox<Worker>,
-        control: ControlDoor, load: LoopLoad, budget: DescriptorBudget, log: Logger
+        control: any ControlEvents, load: LoopLoad, budget: DescriptorBudget, log: Logger
     ) {
         self.loop = loop
         self.control = control
