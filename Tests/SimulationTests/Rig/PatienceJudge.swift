@@ -46,10 +46,13 @@ final class PatienceJudge {
 
     /// Returns whether `reply` is the refusal that such a client gets before the hold ends.
     func isEarlyRefusal(_ reply: String?, of client: ModelClient, after waited: Int) -> Bool {
-        guard client.habits.givesUp, let reply else { return false }
+        guard client.habits.givesUp else { return false }
+        // A transaction that is discarded waits as long, and gets no error.
         if waited >= Self.refusalMilliseconds { refusedAt[ObjectIdentifier(client)] = now }
-        // The writes behind the one that has waited so long are refused with it.
-        let lacksReplica = (reply.hasPrefix("NOREPLICAS") || reply.contains("cut off")) && refusedAt[ObjectIdentifier(client)] == now
+        guard let reply else { return false }
+        // The writes behind the one that has waited so long are refused with it. Their replies may arrive in the next millisecond.
+        let isBehindRefused = refusedAt[ObjectIdentifier(client)].map { now - $0 <= 1 } ?? false
+        let lacksReplica = (reply.hasPrefix("NOREPLICAS") || reply.contains("cut off")) && isBehindRefused
         guard lacksReplica || reply.contains("default timeout of this library") else { return false }
         occurrences.insert("gives up")
         return true
