@@ -45,8 +45,8 @@ import Testing
         exceptions.check(
             in: "\(Self.seeds.count) storms",
             recorded: [
-                .oldRead: 26, .readLostTwice: 2, .runAtFormerMaster: 106, .readBeforeWrite: 116, .subscriberAtSameMaster: 35, .errorAfterLeaving: 617,
-                .holdAcrossReload: 3,
+                .oldRead: 7, .readLostTwice: 2, .runAtFormerMaster: 28, .readBeforeWrite: 115, .subscriberAtSameMaster: 37, .errorAfterLeaving: 441,
+                .holdAcrossReload: 1,
             ])
         guard Self.hasEveryOutcome else { return }
         #expect(faults == Set(Storm.Fault.allCases))
