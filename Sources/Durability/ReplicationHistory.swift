@@ -77,6 +77,8 @@ public struct ReplicationHistory: Sendable {
     /// Returns the streams that the master of `sample` continues. It has nothing of the present one after the last offset: offsets go on from
     /// stream to stream, so that holds for an unknown one too.
     private func lineage(of sample: Sample) -> [(id: String, offset: UInt64)] {
+        // A former master that has not been made a replica goes on with its own stream.
+        if let index = ancestors.firstIndex(where: { $0.id == sample.id }) { return Array(ancestors[...index]) }
         guard let former = sample.former else { return [] }
         if former.id == id { return ancestors.suffix(Self.ancestorsMax - 1) + [former] }
         guard let index = ancestors.firstIndex(where: { $0.id == former.id }) else { return [former] }
@@ -91,6 +93,7 @@ public struct ReplicationHistory: Sendable {
         if sample.id != id {
             ancestors = lineage(of: sample)
             let shared = ancestors.last?.offset ?? 0
+            ancestors.removeAll { $0.id == sample.id }
             parts = parts.filter { $0.start < shared }.map { Writes(start: $0.start, end: min($0.end, shared), since: $0.since) }
         }
         if sample.hasStartedEmpty != nil { filledSince = sample.hasKeys ? filledSince ?? wallMilliseconds : nil }

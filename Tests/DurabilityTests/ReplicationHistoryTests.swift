@@ -54,6 +54,16 @@ import Testing
         #expect(history.verdict(on: sample("c", 9900, former: 9900, isEmpty: false)) == .lost(bytes: 100, since: 6))
     }
 
+    @Test("a former master that goes on with its own stream lacks only the writes of its successor") func formerMaster() {
+        var history = history
+        _ = history.note(sample("b", 9500, former: 9500, isEmpty: false), areAcknowledged: true, wallMilliseconds: 5)
+        // It had no data at its start.
+        let former = sample("a", 9900, isEmpty: true)
+        #expect(history.verdict(on: former) == .continues)
+        history.acknowledged(upTo: 9600, wallMilliseconds: 6)
+        #expect(history.verdict(on: former) == .lost(bytes: 100, since: 6))
+    }
+
     @Test("a stream that nobody has seen shows a loss by its offset") func unseen() {
         var next = sample("c", 5000)
         next.former = ("b", 5000)
