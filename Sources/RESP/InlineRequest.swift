@@ -17,15 +17,14 @@ public enum InlineRequest {
 
     private static func word(in line: Span<UInt8>, at index: inout Int) -> [UInt8]? {
         var word: [UInt8] = []
-        while index < line.count, !isSpace(line[index]) {
+        while index < line.count, !endsWord(line[index]) {
             let byte: UInt8 = line[index]
             index += 1
             if byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "'") {
                 guard appendQuoted(line, byte, at: &index, to: &word) else { return nil }
-                guard index == line.count || isSpace(line[index]) else { return nil }
-            } else {
-                word.append(byte)
+                return index == line.count || isSpace(line[index]) ? word : nil
             }
+            word.append(byte)
         }
         return word
     }
@@ -62,6 +61,9 @@ public enum InlineRequest {
         default: byte
         }
     }
+
+    /// Redis skips a vertical tab and a form feed between words, but keeps them within one.
+    private static func endsWord(_ byte: UInt8) -> Bool { isSpace(byte) && byte != 0x0B && byte != 0x0C }
 
     private static func isSpace(_ byte: UInt8) -> Bool { byte == 0x20 || byte &- 9 < 5 || byte == 0 }
 }

@@ -8,6 +8,7 @@ import Testing
         "words are split at white space",
         arguments: [
             ("PING", ["PING"]), ("  SET  a\tb ", ["SET", "a", "b"]), ("", []), (" \t\u{b}\u{c}\r", []), ("a\u{0}b", ["a", "b"]), ("é è", ["é", "è"]),
+            ("a\u{b}b\u{c} \u{c}c", ["a\u{b}b\u{c}", "c"]), ("'a'\u{b}b", ["a", "b"]),
         ])
     func plain(line: String, expected: [String]) { #expect(words(line) == expected) }
 

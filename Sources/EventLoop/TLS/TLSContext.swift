@@ -49,7 +49,7 @@ struct TLSContext: Sendable {
         handle = SharedHandle(context) { SSL_CTX_free($0) }
         mg_ssl_prepare(context)
         guard mg_ssl_set_strength(context, strength.isModernOnly ? 1 : 0, strength.ciphers, strength.ciphersuites) == 1 else {
-            throw TLSConnection.error("TLS ciphers \(strength.ciphers) \(strength.ciphersuites)")
+            throw TLSConnection.error("tls_ciphers (\(strength.ciphers)) or tls_ciphersuites (\(strength.ciphersuites))")
         }
     }
 

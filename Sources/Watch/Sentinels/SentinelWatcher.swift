@@ -192,7 +192,8 @@ final class SentinelWatcher: SentinelConnectionDelegate {
         case .refused(let text): sentinelFailed(connection, ServerFailure(reply: text))
         case .failoverAnswered, .tiltAnswered, .replied: break
         case .monitors(let names):
-            for name in connection.unmonitored { troubles.unknownMaster(name, known: names, context) }
+            // A master may have been added since the last question about it.
+            for name in connection.unmonitored where !names.contains(name) { troubles.unknownMaster(name, known: names, context) }
             for master in masters { master.troubleChanged() }
         case .reported(let masterName, let report): reported(report, on: masterName, by: connection)
         }
