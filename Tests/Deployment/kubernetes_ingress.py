@@ -303,7 +303,7 @@ def _install_production(cluster: Kubernetes, folder: Path, image: str, space: Sp
 
 def _install_chart(folder: Path, space: Space) -> None:
     """Installs the chart with the settings that values.yaml gives as its example for an ingress."""
-    example = re.search(r"^(#   http:\n(?:#     .*\n)+)(?:#.*\n)*settings:", (CHART / "values.yaml").read_text(), re.M)
+    example = re.search(r"^(#   http:\n(?:#   .*\n)+)(?:#.*\n)*settings:", (CHART / "values.yaml").read_text(), re.M)
     assert example, "values.yaml has no example above `settings`"
     settings = textwrap.dedent(re.sub(r"^#", "", example[1], flags=re.M))
     ingress = {"enabled": True, "className": "nginx", "hosts": [CHART_HOST], "tlsSecret": CERTIFICATE_SECRET}

@@ -60,8 +60,7 @@ passwords:
 
 # Any other setting of Mastergate, as in its configuration file (`mastergate run --help-all`). Behind an ingress, for example:
 #   http:
-#     # The network of your pods, with those of the controller in it. Where an allowlist or an ip= rule
-#     # limits clients, a request that any other proxy has forwarded gets 403.
+#     # The network of your pods, with those of the controller in it.
 #     trusted_proxies: [10.0.0.0/8]
 #     forwarded_header: x-forwarded-for
 #     # Who may come by the ingress; by default those of the allowlist. The controller must see the clients' own addresses.
@@ -70,6 +69,11 @@ passwords:
 #     # Leave the second rule out if clients from outside reach the service below with
 #     # the externalTrafficPolicy Cluster: they connect directly too, with a node's address.
 #     acl: ["+* -@admin -flushall -flushdb -swapdb -config -acl", "direct=10.0.0.0/8 +*"]
+#   client:
+#     # A pod that connects directly looks like a controller that names no client, and would get 403.
+#     # With this line, such a controller gets the rights of a pod, and a proxy that is not trusted
+#     # is judged by its own address. Leave it out if no pod connects directly.
+#     accepted_gaps: [http.trusted_proxies]
 # Without a password, the chart sets client.allow to the private networks. With any allowlist, proxy_protocol needs proxy_protocol_from.
 # It also sets admin.commands_allow to loopback, so commands inside the pod need no admin.token.
 settings: {}
