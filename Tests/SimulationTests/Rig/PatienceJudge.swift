@@ -4,6 +4,8 @@ final class PatienceJudge {
     static let patienceMilliseconds = 500 + 150
     /// That timeout less the margin by which the proxy's error comes first.
     private static let refusalMilliseconds = 500 - 75
+    /// On the slowest network.
+    private static let roundTripMilliseconds = 60
     private static let samplingMilliseconds = 5
 
     private(set) var violations: [String] = []
@@ -50,8 +52,8 @@ final class PatienceJudge {
         // A transaction that is discarded waits as long, and gets no error.
         if waited >= Self.refusalMilliseconds { refusedAt[ObjectIdentifier(client)] = now }
         guard let reply else { return false }
-        // The writes behind the one that has waited so long are refused with it. Their replies may arrive in the next millisecond.
-        let isBehindRefused = refusedAt[ObjectIdentifier(client)].map { now - $0 <= 1 } ?? false
+        // The writes behind the one that has waited so long are refused with it. Their replies may need another round trip.
+        let isBehindRefused = refusedAt[ObjectIdentifier(client)].map { now - $0 <= Self.roundTripMilliseconds } ?? false
         let lacksReplica = (reply.hasPrefix("NOREPLICAS") || reply.contains("cut off")) && isBehindRefused
         guard lacksReplica || reply.contains("default timeout of this library") else { return false }
         occurrences.insert("gives up")
