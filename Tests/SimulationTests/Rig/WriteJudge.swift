@@ -55,6 +55,8 @@ final class WriteJudge {
     private var violations: [String] = []
     /// For each value, the places of its runs in the order of all runs.
     private var runs: [String: [Int]] = [:]
+    /// The same for the last run at a server that was not the proxy's master then.
+    private var strayRuns: [String: Int] = [:]
     private var runCount = 0
     private var firstRanAt: [String: Int] = [:]
     private var expected: [String: Expectation] = [:]
@@ -148,6 +150,10 @@ final class WriteJudge {
     /// Forgets the runs of writes that are reported as not run, if the proxy's master lacks them.
     func clientIsTold(_ reply: ReplyValue, to command: ModelClient.Command) {
         replyArrived(reply, command)
+        // That server may have become the master again.
+        for value in command.values where reply.isResult && runCount(of: value) == 0 && confirmingMaster?()?.count(of: value) == 1 {
+            runs[value] = strayRuns[value].map { [$0] }
+        }
         let isReportedAsNotRun = reply == .null || ![nil, "UNKNOWN"].contains(reply.errorCode)
         guard let master = confirmingMaster?(), isReportedAsNotRun else { return }
         for value in command.values where master.count(of: value) == 0 {
@@ -174,8 +180,11 @@ final class WriteJudge {
             violations.append("at \(timeline.now) \(value) ran \(fault)")
         }
         // A former master that wakes runs what it had been sent, and loses that with its role.
-        guard confirmingMaster?() ?? server === server else { return exceptions.grant(.runAtFormerMaster) }
         runCount += 1
+        guard confirmingMaster?() ?? server === server else {
+            strayRuns[value] = runCount
+            return exceptions.grant(.runAtFormerMaster)
+        }
         if confirmingMaster != nil, server.count(of: value) == 1 {
             forgetRuns(of: value)
         }
