@@ -215,6 +215,25 @@ import Testing
         }
     }
 
+    @Test("the replicas do not copy a stale master that is refused for want of a majority", arguments: ["none", "replicas"])
+    func refusedStaleMaster(confirmation: String) throws {
+        try World.run { world in
+            let master = world.servers[0]
+            world.flags["sentinel-on-quorum-loss"] = "refuse"
+            world.flags["writes-confirm"] = confirmation
+            for server in world.servers { server.fullSyncMilliseconds = 2000 }
+            let scene = try Scene(world)
+            for sentinel in world.sentinels.dropFirst() { sentinel.crash() }
+            try #require(world.timeline.run(atMost: 10_000) { !scene.proxy.pool.context.routes.isOpen })
+            master.restart()
+            world.timeline.run(for: 4000)
+            for sentinel in world.sentinels.dropFirst() { sentinel.restart() }
+            try #require(world.timeline.run(atMost: 10_000) { scene.proxy.isServing })
+            #expect(scene.write(within: 8000) !== master)
+            #expect(world.rightMaster?.data.lists["list"] == scene.client.acknowledged && scene.client.acknowledged.count == 2)
+        }
+    }
+
     @Test("a reload to sentinels that do not answer is refused, and the watch stays") func deadSentinels() throws {
         try World.run { world in
             let scene = try Scene(world)

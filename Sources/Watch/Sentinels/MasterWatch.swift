@@ -477,6 +477,7 @@ final class MasterWatch: PublishingWatch, MasterFinder {
         } else {
             topology.availability = .unavailable(description(of: policy.refusal ?? .noMaster))
             context.routes.close()
+            if policy.refusal == .noMajority, let master = topology.master, let address { context.replication.examine(master.endpoint, at: address) }
         }
         publishIfChanged()
     }

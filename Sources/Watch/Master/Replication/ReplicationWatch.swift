@@ -15,6 +15,7 @@ package final class ReplicationWatch {
     private struct Place {
         let address: SocketAddress
         let serverName: String
+        /// 0 without a route.
         let generation: UInt64
     }
 
@@ -89,7 +90,7 @@ package final class ReplicationWatch {
 
     /// What the status shows; nil unless writes are confirmed.
     package var facts: WriteFacts? {
-        guard confirms, arbiter != nil, let place else { return nil }
+        guard confirms, arbiter != nil, let place, place.generation != 0 else { return nil }
         return WriteFacts(
             master: "\(place.address)", replicasInStep: published.hasReplicaInStep ? rounds.roster.inStep.members.map { "\($0)" }.sorted() : [],
             concerns: concerns.all, refusesWithoutReplica: context.settings.redis.writes.refusesWithoutReplica,
@@ -152,6 +153,15 @@ package final class ReplicationWatch {
     func routeClosed() {
         place = nil
         if hasEnded { admission.open() } else { admission.routeClosed() }
+        connect()
+    }
+
+    /// Has a master examined that gets no commands, because its replicas would copy it all the same.
+    func examine(_ master: Endpoint, at address: SocketAddress) {
+        guard admission.isOn, process != nil, place?.address != address else { return }
+        self.master = master
+        place = Place(address: address, serverName: master.host, generation: 0)
+        admission.routeClosed()
         connect()
     }
 
@@ -387,13 +397,15 @@ package final class ReplicationWatch {
         // The first master may have restarted together with this instance.
         let mayLackWrites = process == nil || hasRestarted && (survey.isLoading || history.verdict(on: sample) != .continues)
         let isSuspect = confirms ? id != process?.id || wasReplica : mayLackWrites
-        if isSuspect, !concerns.isBlind, let master {
+        let isRouted: Bool = place.generation != 0
+        // A rescue that no sentinel can finish would only give the writes up sooner.
+        if isSuspect, !concerns.isBlind, isRouted || arbiter?.replacer?.canBeAsked == true, let master {
             let applicant = MasterAdmission.Applicant(
                 endpoint: master, address: place.address, survey: survey, sample: sample, at: now,
                 formerReplicas: hasRestarted ? rounds.roster.inStep.members : [], hasPredecessor: !isSameServer)
             guard admission.admits(applicant, holdMilliseconds: limit) else { return ask(after: MasterAdmission.pauseMilliseconds) }
         }
-        guard !survey.isLoading else { return ask(after: context.settings.redis.probeIntervalMilliseconds) }
+        guard isRouted, !survey.isLoading else { return ask(after: context.settings.redis.probeIntervalMilliseconds) }
         // A master that is being replaced at this moment loses nothing by what it lacks.
         if hasRestarted, !admission.isOn, !confirms, context.routes.holds.contains(.handover) { return ask(after: Self.retryMilliseconds) }
         if hasRestarted { goodReplicasDueAt = now + limit / 4 * 3 }
