@@ -105,6 +105,7 @@ public struct MasterRescue: ~Copyable {
         if let former = attempt?.master, former.sample.id == master.sample.id, former.ranBesidePredecessor { master.ranBesidePredecessor = true }
         let proof = LossProof(position: position, master: master)
         guard !proof.isMasterWhole else {
+            if let shared = position.provenOffset(of: master.sample) { self.position?.noteBranch(master.sample.id, having: shared) }
             masterAccepted()
             return .serve
         }
@@ -121,7 +122,7 @@ public struct MasterRescue: ~Copyable {
             return .acceptBackup
         }
         guard proof.isEvident || !serversAhead.isEmpty else { return examine(next, waited: now - beganAt) }
-        self.position?.noteStale(master.sample.id, having: position.possibleOffset(of: master.sample) ?? 0)
+        self.position?.noteBranch(master.sample.id, having: position.possibleOffset(of: master.sample) ?? 0)
         guard let reason = reasonToGiveUp(next, isOverdue: now - beganAt >= limitMilliseconds) else { return .hold }
         self = MasterRescue()
         return .giveUp(reason)

@@ -147,6 +147,14 @@ import Testing
         #expect((actions.last == .hold) == isFenced)
     }
 
+    @Test("a server that was promoted twice shows its writes by the stream in between") func twoPromotions() {
+        let instance = Instance()
+        #expect(instance.meets("b", from: ("a", 100)) == .serve)
+        #expect(instance.meets("d", from: ("a", 50)) == .hold)
+        #expect(instance.prefers(300) { ($0.sample.id, $0.sample.former) = ("c", ("b", 200)) })
+        #expect(!instance.prefers(300) { ($0.sample.id, $0.sample.former) = ("c", ("b", 50)) })
+    }
+
     @Test("a server that tells no offset has no proof") func hiddenOffset() {
         let instance = Instance()
         _ = instance.meets("b", from: nil) { $0.keepsOffset = true }
