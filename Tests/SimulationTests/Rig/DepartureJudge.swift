@@ -29,6 +29,8 @@ final class DepartureJudge {
     private static let noticingMilliseconds = 150
     /// The proxy's grace, which grows on the slowest network, and the delay of the close.
     private static let givingUpMilliseconds = 500
+    /// A link that was begun in a partition takes `redis.connect_timeout` to fail.
+    private static let connectingMilliseconds = 1000
     private static let samplingMilliseconds = 5
 
     private(set) var violations: [String] = []
@@ -40,6 +42,7 @@ final class DepartureJudge {
     /// Those that no hold has followed yet.
     private var unheld: [Departure] = []
     private var stalledAt = 0
+    private var partitionedAt: Int?
 
     init(_ world: World, _ proxy: VirtualProxy) {
         self.world = world
@@ -80,8 +83,12 @@ final class DepartureJudge {
         if isStalled {
             stalledAt = now
         }
+        if world.servers.contains(where: { $0.host.side != proxy.host.side && $0.endpoint == proxy.master }) {
+            partitionedAt = now
+        }
         guard !unheld.isEmpty else { return }
-        let (isServing, isMasterSlow) = (proxy.isServing, isMasterSlow)
+        let mayAwaitLink = partitionedAt.map { now - $0 <= Self.connectingMilliseconds } ?? false
+        let (isServing, isMasterSlow) = (proxy.isServing, isMasterSlow || mayAwaitLink)
         for departure in unheld {
             if isStalled {
                 departure.knownSince = now

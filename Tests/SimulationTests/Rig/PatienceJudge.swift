@@ -1,9 +1,9 @@
 /// Sees that no write is sent whose caller has given up in a hold, although it keeps its connection.
 final class PatienceJudge {
     /// The default timeout of the library that ``ClientHabits/givesUp`` names, and the time that the slowest network takes.
-    static let patienceMilliseconds = 500 + 150
+    private static let patienceMilliseconds = 500 + 150
     /// That timeout less the margin by which the proxy's error comes first.
-    private static let refusalMilliseconds = 500 - 75
+    static let refusalMilliseconds = 500 - 75
     /// On the slowest network.
     private static let roundTripMilliseconds = 60
     private static let samplingMilliseconds = 5

@@ -271,7 +271,8 @@ final class Storm {
         let wasReset = !Set(faults).isDisjoint(with: [.sentinelForgets, .masterIsMonitoredAnew, .sentinelsNameTheProxy, .sentinelIsReplaced])
         let listed = world.sentinels.flatMap { [$0.master] + $0.replicas }
         let hasUnlistedServer = !world.servers.map(\.endpoint).allSatisfy(listed.contains)
-        return exceptions.grant(.forcedFailover, if: areDivided && wasForced) || exceptions.grant(.resetSentinel, if: areDivided && wasReset)
+        let isMisled = wasReset && (areDivided || world.rightMaster == nil)
+        return exceptions.grant(.forcedFailover, if: areDivided && wasForced) || exceptions.grant(.resetSentinel, if: isMisled)
             || exceptions.grant(.unlistedServer, if: !areDivided && hasUnlistedServer)
     }
 

@@ -234,7 +234,7 @@ final class WriteJudge {
                     continue
                 }
                 // For a library that gives up, the hold is its own timeout.
-                let hasOutlastedCaller = client.habits.givesUp && command.answeredAt - command.sentAt >= PatienceJudge.patienceMilliseconds
+                let hasOutlastedCaller = client.habits.givesUp && command.answeredAt - command.sentAt >= PatienceJudge.refusalMilliseconds
                 if let fault = fault(of: reply, to: command), !exceptions.grant(.oldRead, if: fault == Self.notRetried && hasOutlastedCaller) {
                     violations.append("at \(command.answeredAt) \(command.words.map { $0.prefix(20) }) was answered \(reply), \(fault)")
                 }
