@@ -70,6 +70,12 @@ public struct MasterRescue: ~Copyable {
         return attempt.servers.allSatisfy { server in if case .silent? = attempt.answers[server] { false } else { attempt.answers[server] != nil } }
     }
 
+    /// Whether the master is shown to lack writes that a server which has not answered may have.
+    public var awaitsHolder: Bool {
+        guard let attempt, let position, !haveAllReported else { return false }
+        return LossProof(position: position, master: attempt.master).isEvident
+    }
+
     private var serversAhead: [Endpoint] {
         guard let attempt, let position else { return [] }
         let proof = LossProof(position: position, master: attempt.master)

@@ -234,6 +234,17 @@ import Testing
         }
     }
 
+    @Test("replicas that are slow to answer do not copy a master that is shown to lack writes") func slowHolders() throws {
+        try World.run { world in
+            let master = world.servers[0]
+            let scene = try Scene(world)
+            for replica in world.servers.dropFirst() { replica.pausedUntil = world.timeline.now + 700 }
+            master.restart()
+            world.timeline.run(for: 12_000)
+            #expect(world.rightMaster?.data.lists["list"] == scene.client.acknowledged, "\(world.lastEvents)")
+        }
+    }
+
     @Test("a reload to sentinels that do not answer is refused, and the watch stays") func deadSentinels() throws {
         try World.run { world in
             let scene = try Scene(world)

@@ -138,6 +138,8 @@ final class MasterAdmission {
         case .hold:
             applicant = master
             admittedTerm = nil
+            // The servers have had since the last report to answer. A slow one could copy the master before it does.
+            if rescue.awaitsHolder { attempt?.fence(master.endpoint, at: master.address) }
             attempt = attempt ?? RescueAttempt(context, limitMilliseconds: limit)
             attempt?.ask(others.union([master.endpoint]), isLoading: report.isLoading, of: replacer) { [unowned self] in observed($0, $1) }
             replace(master)

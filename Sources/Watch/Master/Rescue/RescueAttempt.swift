@@ -47,15 +47,13 @@ final class RescueAttempt {
         let pause = isLoading ? context.settings.redis.probeIntervalMilliseconds : 0
         let permitTag = replacer.commonTag(at: context) ?? ""
         let markerTag = context.settings.redis.writes.areConfirmed ? context.replication.markerTag : nil
-        for server in servers {
-            inquiries[server] =
-                inquiries[server]
-                ?? DataInquiry(context, server) { [weak self] event in
-                    self?.roles[server] = event.testimony?.information.replication
-                    handler(server, event)
-                }
-            inquiries[server]?.ask(atMostEvery: pause, permitTag: permitTag, markerTag: markerTag)
+        for server in servers where inquiries[server] == nil {
+            inquiries[server] = DataInquiry(context, server) { [weak self] event in
+                self?.roles[server] = event.testimony?.information.replication
+                handler(server, event)
+            }
         }
+        for server in servers { inquiries[server]?.ask(atMostEvery: pause, permitTag: permitTag, markerTag: markerTag) }
     }
 
     /// Has `master` replaced by one of `holders`.
@@ -91,7 +89,7 @@ final class RescueAttempt {
         }
     }
 
-    private func fence(_ master: Endpoint, at address: SocketAddress) {
+    func fence(_ master: Endpoint, at address: SocketAddress) {
         fences[address] = fences[address] ?? SyncFence(context, master: master, at: address)
         fences[address]?.extend()
     }
