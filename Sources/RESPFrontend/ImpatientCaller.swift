@@ -26,7 +26,8 @@ struct ImpatientCaller {
     func noteWait() { if client.dispatcher.isHeld(at: client.pool, now: now) { lackedMaster() } }
 
     func returned(_ requests: [ReturnedRequest]) {
-        state.heldWrites.returned(requests, sentAt: now - client.silentMilliseconds, client.context.kinds)
+        state.heldWrites.returned(
+            requests, sentAt: min(now - client.silentMilliseconds, client.context.settledLinkSince ?? now), client.context.kinds)
     }
 
     /// Input is held too if it waits for replies that cannot come while there is no master.

@@ -91,6 +91,8 @@ public final class LoopContext {
     /// Nil without limits on the rate of commands.
     public internal(set) var rates: ClientRates?
     public private(set) lazy var writes = ClientWrites(self)
+    /// While a settled link hands over its replies and returns its requests: since when they have waited, in monotonic milliseconds.
+    public internal(set) var settledLinkSince: Int?
     public private(set) lazy var markers = MarkerCollector(self)
     public var reads = ClientReads()
     /// The keys that clients of any loop have written; nil unless reads at replicas must find them.

@@ -208,7 +208,9 @@ final class ConfirmedLink: TurnEndWorker {
     func isOverdue(now: Int) -> Bool { ending.map { now - $0.since > confirmation.holdMilliseconds } ?? false }
 
     func settled(time: Int?) {
-        guard let (socketBytes, _, done) = ending else { return }
+        guard let (socketBytes, since, done) = ending else { return }
+        pool.context.settledLinkSince = since
+        defer { pool.context.settledLinkSince = nil }
         var unsentBytes = 0
         let replies = journal.settle(time: time, socketBytes: socketBytes, unsentBytes: &unsentBytes)
         settledUnsentBytes = unsentBytes
