@@ -38,6 +38,7 @@ public struct MasterRescue: ~Copyable {
         var lastRefusal: String?
         var isRestoreAllowed = false
         var isLate = false
+        var isLossNew = false
     }
 
     /// How long a master may have been writable unseen, or may have had a replica. After that its own writes count.
@@ -70,11 +71,8 @@ public struct MasterRescue: ~Copyable {
         return attempt.servers.allSatisfy { server in if case .silent? = attempt.answers[server] { false } else { attempt.answers[server] != nil } }
     }
 
-    /// Whether the master is shown to lack writes that a server which has not answered may have.
-    public var awaitsHolder: Bool {
-        guard let attempt, let position, !haveAllReported else { return false }
-        return LossProof(position: position, master: attempt.master).isEvident
-    }
+    /// Whether the master was just shown to lack writes that a slow server may have. One that stays silent may be gone for good.
+    public var awaitsHolder: Bool { attempt?.isLossNew == true && !haveAllReported }
 
     private var serversAhead: [Endpoint] {
         guard let attempt, let position else { return [] }
@@ -120,6 +118,7 @@ public struct MasterRescue: ~Copyable {
         next.servers = servers
         next.beganAt = master.isLoading ? nil : next.beganAt ?? now
         next.isLate = now - (next.beganAt ?? now) >= limitMilliseconds / 2
+        next.isLossNew = proof.isEvident && now - (next.beganAt ?? now) < Self.examinationMillisecondsMax
         if mayBeInUse(master, now: now) { next.obstacle = "it may have been in use for more than 5 s, and a replacement would discard those writes" }
         attempt = next
         guard let beganAt = next.beganAt else { return .hold }

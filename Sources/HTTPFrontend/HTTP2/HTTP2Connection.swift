@@ -185,8 +185,7 @@ final class HTTP2Connection: StreamSocketDelegate {
 
     /// Sends the frames of the whole turn together, at its end.
     private func scheduleOutput() {
-        guard !isOutputDue else { return }
-        isOutputDue = true
+        guard !exchange(&isOutputDue, with: true) else { return }
         context.loop.atTurnEnd { [self] in sendOutput() }
     }
 

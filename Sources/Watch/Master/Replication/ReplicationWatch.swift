@@ -120,18 +120,15 @@ package final class ReplicationWatch {
         hasMoved = false
         admission.routeClosed()
         forgetOffset()
-        if address != process?.address {
-            switch process {
-            // A server that is back at another address under its name has restarted.
-            case let process? where process.server == master: holdUntilIdentified()
-            case .some where !confirms: admission.open()
-            default: break
-            }
-            goodReplicasDueAt = now + limit / 4 * 3
-        } else if !confirms {
-            // Nobody has watched the master while its route was closed. With confirmed writes, each route waits anyway.
+        let isSameAddress: Bool = address == process?.address
+        // Nobody has watched the master while its route was closed, and a server that is back at another address under its name has restarted.
+        let mayHaveRestarted: Bool = isSameAddress ? !confirms : process != nil && process?.server == master
+        if mayHaveRestarted {
             holdUntilIdentified()
+        } else if process != nil, !confirms {
+            admission.open()
         }
+        if !isSameAddress { goodReplicasDueAt = now + limit / 4 * 3 }
         (place, successor, isRetired) = (Place(address: address, serverName: serverName, generation: generation), nil, false)
         connect()
     }

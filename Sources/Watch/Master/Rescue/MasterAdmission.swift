@@ -208,10 +208,10 @@ final class MasterAdmission {
             return
         }
         let answer = answer(for: event)
-        switch (answer, event) {
-        case (.told(let data), .answered(let told)):
-            search?.serverReported(server, data.sample, linkDownSeconds: told.information.number("master_link_down_since_seconds:"))
-        case (.silent, _): break
+        let linkDownSeconds: Int? = event.testimony?.information.number("master_link_down_since_seconds:")
+        switch answer {
+        case .told(let data): search?.serverReported(server, data.sample, linkDownSeconds: linkDownSeconds)
+        case .silent: break
         default: search?.serverReported(server, nil, linkDownSeconds: nil)
         }
         rescue.serverAnswered(server, answer)
