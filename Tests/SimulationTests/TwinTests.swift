@@ -31,6 +31,10 @@ import Testing
         if incident.circumstance == .rolesAreFixed, !incident.keepsData {
             price.append(.rescueWithoutRoleFiles)
         }
+        // The same. The sentinel that leads ends its failover only when it takes the hidden replica for dead.
+        if incident.circumstance == .replicaIsHidden, !incident.keepsData {
+            price.append(.hiddenReplicaInRescue)
+        }
         return price
     }
 

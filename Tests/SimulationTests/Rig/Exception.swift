@@ -12,7 +12,7 @@ enum Exception: CaseIterable {
     // Groups that an operator must repair
     case forcedFailover, resetSentinel, unlistedServer
     // The twins
-    case masterBackInElection, formerMasterReturns, unattendedChange, pauseOutlastsInstance, rescueWithoutRoleFiles
+    case masterBackInElection, formerMasterReturns, unattendedChange, pauseOutlastsInstance, rescueWithoutRoleFiles, hiddenReplicaInRescue
 
     /// The page of the manual or of a module's guide, and its words.
     var source: (page: String, sentence: String) {
@@ -52,6 +52,7 @@ enum Exception: CaseIterable {
         case .pauseOutlastsInstance:
             ("LeadingAFailover", "If an instance dies during `mastergate failover`, the master takes no writes until its pause ends.")
         case .rescueWithoutRoleFiles: ("LeadingAFailover", "a restart of all servers leaves no master for `down-after-milliseconds` plus 20 s.")
+        case .hiddenReplicaInRescue: ("ConfirmingWrites", "Clients that bypass Mastergate also wait during a replacement")
         }
     }
 
@@ -63,6 +64,7 @@ enum Exception: CaseIterable {
         case .unattendedChange: (IncidentRun.failoverTimeoutMilliseconds, 10_000)
         case .pauseOutlastsInstance: (6000, 0)
         case .rescueWithoutRoleFiles: (IncidentRun.downAfterMilliseconds + 20_000, 0)
+        case .hiddenReplicaInRescue: (IncidentRun.downAfterMilliseconds, 0)
         default: (0, 0)
         }
     }

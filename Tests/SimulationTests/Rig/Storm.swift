@@ -33,6 +33,8 @@ final class Storm {
     private static let settlingMilliseconds = 12_000
     /// The longest groundless hold: `failover.early_hold`, and a reconnection.
     private static let recoveryMilliseconds = 6000
+    /// An operator's repair may make a stale server the master. Its rescue waits this long for a server that is silent.
+    private static let rescueMilliseconds = 20_000
     /// The longest poll of a client, and the check that a held one is still there.
     private static let catchingUpMilliseconds = 2500
     /// A busy client fills this within a few commands.
@@ -55,6 +57,7 @@ final class Storm {
     private let page: ModelPage
     private var pageViolations: [String] = []
     private var isOver = false
+    private var wasRepaired = false
     private var faultsEndAt = 0
     /// A source of its own leaves the faults of each seed as they are.
     private var features: SeededGenerator
@@ -225,7 +228,7 @@ final class Storm {
             proxy.isServing && proxy.pool.isAnswering && proxy.pool.context.replication.facts?.replicasInStep.isEmpty != true
                 && proxy.master == settledMaster?.endpoint
         }
-        guard timeline.run(atMost: Self.recoveryMilliseconds, until: hasRecovered) else {
+        guard timeline.run(atMost: Self.recoveryMilliseconds + (wasRepaired ? Self.rescueMilliseconds : 0), until: hasRecovered) else {
             return "all is healthy, but the proxy has the master \(proxy.master as Any), the holds \(proxy.holds), and serves: \(proxy.isServing)"
         }
         let servedAt = timeline.now
@@ -282,6 +285,7 @@ final class Storm {
         _ = timeline.run(atMost: 30_000) { proxy.control.plannedFailovers.isEmpty }
         if timeline.run(atMost: Self.settlingMilliseconds, until: { settledMaster != nil }) { return true }
         guard grantsRepair() else { return false }
+        wasRepaired = true
         let master = world.servers[0]
         for server in world.servers { server.follow(server === master ? nil : master.endpoint) }
         for sentinel in world.sentinels { sentinel.monitorAnew(master.endpoint) }
