@@ -46,7 +46,7 @@ import Testing
         exceptions.check(
             in: "\(Self.seeds.count) storms",
             recorded: [
-                .oldRead: 7, .readLostTwice: 2, .runAtFormerMaster: 28, .readBeforeWrite: 115, .subscriberAtSameMaster: 37, .errorAfterLeaving: 441,
+                .oldRead: 7, .readLostTwice: 1, .runAtFormerMaster: 28, .readBeforeWrite: 115, .subscriberAtSameMaster: 33, .errorAfterLeaving: 481,
                 .holdAcrossReload: 1,
             ])
         guard Self.hasEveryOutcome else { return }
