@@ -40,7 +40,7 @@ def build(folder=BUILD, options=('-O', '-g')):
         sources += own
         objects.append(os.path.join(folder, module + '.o'))
         if not is_newer(objects[-1], sources):
-            subprocess.run(swift + ['-wmo', '-module-name', module, '-emit-module', '-emit-module-path',
+            subprocess.run(swift + ['-wmo', '-enable-testing', '-module-name', module, '-emit-module', '-emit-module-path',
                                     os.path.join(folder, module + '.swiftmodule'), '-c', '-o', objects[-1]] + own, check=True)
     programs = {}
     for target, names in TARGETS.items():
