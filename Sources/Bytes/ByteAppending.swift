@@ -15,11 +15,11 @@ extension [UInt8] {
         bytes.withUnsafeBufferPointer { append(contentsOf: $0) }
     }
 
-    /// Appends what `write` writes, which must be at most `countMax` bytes.
+    /// Appends what `write` writes, which must be at most `countMax` bytes. Even nothing gets room, as all threads share empty storage.
     @inlinable @inline(__always) public mutating func append<Failure>(atMost countMax: Int, _ write: (inout RawWriter) throws(Failure) -> Void)
         throws(Failure)
     {
-        try append(addingCapacity: countMax) { (target: inout OutputSpan<UInt8>) throws(Failure) in
+        try append(addingCapacity: Swift.max(1, countMax)) { (target: inout OutputSpan<UInt8>) throws(Failure) in
             try target.withUnsafeMutableBufferPointer { (buffer, count) throws(Failure) in
                 guard let base = buffer.baseAddress else { return }
                 var writer: RawWriter = RawWriter(base + count)
