@@ -263,7 +263,8 @@ def check_first_answer(is_tuned):
     """From the start of the process to the first answer, with sentinels that answer: of new containers beside the set-up."""
     hosts = [word for i in (1, 2, 3) for word in ('--add-host', 'redis-%d:%s.1%d' % (i, SUBNET, i), '--add-host', 'sentinel-%d:%s.2%d' % (i, SUBNET, i))]
     settings = [word for name, value in (('SENTINEL', 'sentinel-1,sentinel-2,sentinel-3'), ('SENTINEL_PASSWORD', 'file:/secrets/sentinel'),
-                                         ('REDIS_PASSWORD', 'file:/secrets/redis'), ('ALLOW', SUBNET + '.0/24')) for word in ('-e', 'MASTERGATE_%s=%s' % (name, value))]
+                                         ('REDIS_PASSWORD', 'file:/secrets/redis'), ('ALLOW', SUBNET + '.0/24'),
+                                         ('CLIENT_ACCEPTED_GAPS', 'client.password')) for word in ('-e', 'MASTERGATE_%s=%s' % (name, value))]
     times = []
     for number in range(7):
         # An address that nobody had: the engine's network remembers where an old one led.
