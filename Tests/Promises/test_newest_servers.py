@@ -86,6 +86,7 @@ def test_nested_transaction_ends_as_at_a_valkey_that_calls_itself_redis(cell):
 
 @alone()
 def test_worker_in_a_blocking_command_that_only_the_server_knows_follows_a_planned_failover(cell):
+    needs_version(7, 0, feature="a flag for blocking commands in COMMAND")
     with Clinic(cell) as clinic:
         home = clinic.admit("sentinels", renamed=[("BLMOVE", "BTAKE")])
         with connect(clinic, {}) as worker, contextlib.closing(clinic.gate.client()) as producer:
