@@ -15,7 +15,7 @@ extension [UInt8] {
         bytes.withUnsafeBufferPointer { append(contentsOf: $0) }
     }
 
-    /// Appends what `write` writes, which must be at most `countMax` bytes. Even nothing gets room, as all threads share empty storage.
+    /// Appends what `write` writes, which must be at most `countMax` bytes. It reserves at least one, as threads share empty arrays.
     @inlinable @inline(__always) public mutating func append<Failure>(atMost countMax: Int, _ write: (inout RawWriter) throws(Failure) -> Void)
         throws(Failure)
     {

@@ -17,6 +17,7 @@ package final class ReplicationWatch {
         let serverName: String
         /// 0 without a route.
         let generation: UInt64
+        var isRouted: Bool { generation != 0 }
     }
 
     /// The time between two surveys while writes wait for a new master's replicas.
@@ -90,7 +91,7 @@ package final class ReplicationWatch {
 
     /// What the status shows; nil unless writes are confirmed.
     package var facts: WriteFacts? {
-        guard confirms, arbiter != nil, let place, place.generation != 0 else { return nil }
+        guard confirms, arbiter != nil, let place, place.isRouted else { return nil }
         return WriteFacts(
             master: "\(place.address)", replicasInStep: published.hasReplicaInStep ? rounds.roster.inStep.members.map { "\($0)" }.sorted() : [],
             concerns: concerns.all, refusesWithoutReplica: context.settings.redis.writes.refusesWithoutReplica,
@@ -153,7 +154,7 @@ package final class ReplicationWatch {
         connect()
     }
 
-    /// Has a master examined that gets no commands, because its replicas would copy it all the same.
+    /// Checks the data of a master while commands to it are refused. If it lacks writes, its replicas would copy it even so.
     func examine(_ master: Endpoint, at address: SocketAddress) {
         guard admission.isOn, process != nil, place?.address != address else { return }
         self.master = master
@@ -394,15 +395,14 @@ package final class ReplicationWatch {
         // The first master may have restarted together with this instance.
         let mayLackWrites = process == nil || hasRestarted && (survey.isLoading || history.verdict(on: sample) != .continues)
         let isSuspect = confirms ? id != process?.id || wasReplica : mayLackWrites
-        let isRouted: Bool = place.generation != 0
-        // A rescue that no sentinel can finish would only give the writes up sooner.
-        if isSuspect, !concerns.isBlind, isRouted || arbiter?.replacer?.canBeAsked == true, let master {
+        // Without a route, a rescue begins only if a sentinel answers. Otherwise it would time out, and forget which writes are missing.
+        if isSuspect, !concerns.isBlind, place.isRouted || arbiter?.replacer?.canBeAsked == true, let master {
             let applicant = MasterAdmission.Applicant(
                 endpoint: master, address: place.address, survey: survey, sample: sample, at: now,
                 formerReplicas: hasRestarted ? rounds.roster.inStep.members : [], hasPredecessor: !isSameServer)
             guard admission.admits(applicant, holdMilliseconds: limit) else { return ask(after: MasterAdmission.pauseMilliseconds) }
         }
-        guard isRouted, !survey.isLoading else { return ask(after: context.settings.redis.probeIntervalMilliseconds) }
+        guard place.isRouted, !survey.isLoading else { return ask(after: context.settings.redis.probeIntervalMilliseconds) }
         // A master that is being replaced at this moment loses nothing by what it lacks.
         if hasRestarted, !admission.isOn, !confirms, context.routes.holds.contains(.handover) { return ask(after: Self.retryMilliseconds) }
         if hasRestarted { goodReplicasDueAt = now + limit / 4 * 3 }

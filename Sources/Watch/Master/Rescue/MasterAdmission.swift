@@ -138,7 +138,7 @@ final class MasterAdmission {
         case .hold:
             applicant = master
             admittedTerm = nil
-            // The servers have had since the last report to answer. A slow one could copy the master before it does.
+            // A server that is slow to tell its data could copy the master meanwhile. The first report has no attempt yet, and fences nothing.
             if rescue.awaitsHolder { attempt?.fence(master.endpoint, at: master.address) }
             attempt = attempt ?? RescueAttempt(context, limitMilliseconds: limit)
             attempt?.ask(others.union([master.endpoint]), isLoading: report.isLoading, of: replacer) { [unowned self] in observed($0, $1) }
