@@ -55,7 +55,9 @@ def test_named_worker_opens_no_connection_for_a_pop(cell, room):
     worker.must("RPUSH", cell.key(), *range(31))
     worker.must("BLPOP", cell.key(), 0)
     before = cell.relays.opened_for_clients
-    for _ in range(30):
+    for left in range(30, 0, -1):
+        # A build with assertions checks each link before it lends it again. A pop that overtook that round trip would need another link.
+        expect_equal(worker.call("LLEN", cell.key()), left, "the jobs")
         worker.must("BLPOP", cell.key(), 0)
     opened = cell.relays.opened_for_clients - before
     expect(opened < 3, f"30 pops have opened {opened} connections")
