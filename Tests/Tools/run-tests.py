@@ -40,7 +40,8 @@ SIMULATION_TARGET = "SimulationTests"
 REAL_SENTINELS = "SimulationTests.RealSentinelTests"
 # With the thread sanitizer, the hundreds of names of a lying sentinel take most of a core.
 SOLITARY_SUITES: set[str] = {"LyingSentinels"}
-LONGEST_GROUPS = ("TwinTests", "StormTests", "FanoutTests", "RescueTests", "ReadSimulationTests", "IdleCostTests", "CleanLink")
+# The first one is the longest only with the many seeds of a release check.
+LONGEST_GROUPS = ("LedFailoverTests", "TwinTests", "StormTests", "FanoutTests", "RescueTests", "ReadSimulationTests", "IdleCostTests", "CleanLink")
 # A larger suite is divided, so that no process is left to run alone at the end.
 TESTS_PER_JOB = 6
 # At the lowest priority, any busy program beside the tests would starve them.
