@@ -96,7 +96,7 @@ static inline int mg_ssl_keep_no_sessions(SSL_CTX *context) {
     return SSL_CTX_set_session_id_context(context, name, sizeof name - 1);
 }
 
-// The one-shot forms allocate nothing and look nothing up, which the newer ones do at each call.
+// The older forms allocate nothing and look nothing up. SHA1() and SHA256() do both, and load OpenSSL's providers, which takes 2 MB.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 // Nothing here is secret, so a short text is made the one block that it is by hand (RFC 1321, section 3.1), and nothing is wiped behind it.
@@ -119,8 +119,18 @@ static inline void mg_md5(const void *data, size_t length, unsigned char *digest
         for (int byte = 0; byte < 4; byte++) digest[4 * word + byte] = (unsigned char)(words[word] >> (8 * byte));
     }
 }
-static inline void mg_sha256(const void *data, size_t length, unsigned char *digest) { SHA256(data, length, digest); }
-static inline void mg_sha1(const void *data, size_t length, unsigned char *digest) { SHA1(data, length, digest); }
+static inline void mg_sha256(const void *data, size_t length, unsigned char *digest) {
+    SHA256_CTX state;
+    SHA256_Init(&state);
+    SHA256_Update(&state, data, length);
+    SHA256_Final(digest, &state);
+}
+static inline void mg_sha1(const void *data, size_t length, unsigned char *digest) {
+    SHA_CTX state;
+    SHA1_Init(&state);
+    SHA1_Update(&state, data, length);
+    SHA1_Final(digest, &state);
+}
 #pragma GCC diagnostic pop
 
 // Lets `ssl` write into a buffer of `size` bytes instead of its socket. Returns the end from which that is read; NULL without memory.
