@@ -98,12 +98,12 @@ private final class ServerLife {
     private static let otherPoolsMilliseconds = 2000
     private var signals: [SignalSource] = []
     private var drainDeadline: LoopTimer?
-    private var startupEnd: LoopTimer?
+    private var pageRelease: LoopTimer?
     private var fileCheck: LoopTimer?
     /// How often to check whether a configuration file has changed.
     private static let fileCheckMilliseconds = 2000
-    /// How long after the start the memory that only the start needed is released.
-    private static let startupMilliseconds = 1000
+    /// How long after the start the memory that only the start needed is first released.
+    private static let firstReleaseMilliseconds = 1000
     /// Number of times that connections were asked to end: for a retirement, then for a drain.
     private var endRound = 0
     private var isDraining = false
@@ -227,11 +227,7 @@ private final class ServerLife {
     }
 
     func run() {
-        startupEnd = LoopTimer(loop, milliseconds: Self.startupMilliseconds) { [unowned self] in
-            StartupPages.release()
-            if !settings.http.effectiveAddresses.isEmpty { workers.first?.mailbox.post { $0.http.warmUpPages() } }
-            awaitFirstClients()
-        }
+        awaitPageRelease(ageMilliseconds: 0)
         withExtendedLifetime(delivery) { loop.run() }
         for worker in workers {
             worker.mailbox.post { $0.stop() }
@@ -239,17 +235,14 @@ private final class ServerLife {
         }
     }
 
-    /// Releases the pages once more when the first clients have been served: Swift builds the description of a type when it is first
-    /// used, with code that is needed only for that.
-    private func awaitFirstClients() {
-        var haveCome = false
-        startupEnd = LoopTimer(loop, milliseconds: Self.startupMilliseconds, repeating: true) { [unowned self] in
-            guard loads.contains(where: { $0.clients.total > 0 }) else { return }
-            if haveCome {
-                StartupPages.release()
-                startupEnd = nil
-            }
-            haveCome = true
+    /// Releases the pages of code each time that the age of the process has doubled. The start has no clear end: the first master, client and
+    /// checkup come later, and Swift builds the description of a type when it is first used, with code that is needed only for that.
+    private func awaitPageRelease(ageMilliseconds: Int) {
+        let delay: Int = max(Self.firstReleaseMilliseconds, ageMilliseconds)
+        pageRelease = LoopTimer(loop, milliseconds: delay) { [unowned self] in
+            StartupPages.release()
+            if !settings.http.effectiveAddresses.isEmpty { workers.first?.mailbox.post { $0.http.warmUpPages() } }
+            awaitPageRelease(ageMilliseconds: ageMilliseconds + delay)
         }
     }
 
