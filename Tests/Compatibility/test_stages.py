@@ -76,6 +76,11 @@ def test_check_goes_on_after_a_failure_and_never_forgets_it(tree, tmp_path):
     assert tree.check("first") == (1, ["FAILED", "passed"], ["first"])
 
 
+def test_check_keeps_the_failure_of_another_that_runs_meanwhile(tree):
+    tree.commit(first=f"{CHECK} --root . --level release second >/dev/null; true", second="false")
+    assert tree.check("first") == (1, ["passed", "FAILED"], ["first", "second"])
+
+
 @pytest.mark.parametrize("name", ["INT", "TERM"])
 def test_interrupted_check_resumes(tree, tmp_path, name):
     tree.commit(builds="true", first="true", second=f"test -e {tmp_path}/again || {{ kill -{name} $PPID; exit 1; }}", third="true")

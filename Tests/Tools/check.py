@@ -14,6 +14,7 @@ Exit status: 0 if all have passed, 1 if one has failed, 3 if none has failed but
 import argparse
 import contextlib
 import difflib
+import fcntl
 import hashlib
 import json
 import os
@@ -159,14 +160,26 @@ class Record:
 
     def __init__(self, path: Path | None = None) -> None:
         self.path = path
-        kept = json.loads(path.read_text()) if path and path.exists() else {}
-        self.seed: int = kept.get("seed", random.randrange(1000, 1_000_000_000))
-        self.attempts = {name: [Attempt(**each) for each in attempts] for name, attempts in kept.get("attempts", {}).items()}
+        self.seed: int = random.randrange(1000, 1_000_000_000)
+        self.attempts: dict[str, list[Attempt]] = {}
+        self.load()
+
+    def load(self) -> None:
+        if self.path and self.path.exists():
+            kept = json.loads(self.path.read_text())
+            self.seed = kept["seed"]
+            self.attempts = {name: [Attempt(**each) for each in attempts] for name, attempts in kept["attempts"].items()}
 
     def add(self, stage: Stage, attempt: Attempt) -> None:
-        self.attempts.setdefault(stage.name, []).append(attempt)
-        if self.path:
-            self.path.parent.mkdir(parents=True, exist_ok=True)
+        if not self.path:
+            self.attempts.setdefault(stage.name, []).append(attempt)
+            return
+        self.path.parent.mkdir(parents=True, exist_ok=True)
+        with self.path.with_suffix(".lock").open("w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            # Another check of this commit may have added results meanwhile, and a failure among them must stay.
+            self.load()
+            self.attempts.setdefault(stage.name, []).append(attempt)
             attempts = {name: [asdict(each) for each in attempts] for name, attempts in self.attempts.items()}
             self.path.with_suffix(".new").write_text(json.dumps({"seed": self.seed, "attempts": attempts}, indent=2))
             self.path.with_suffix(".new").replace(self.path)
