@@ -88,8 +88,8 @@ def main():
         for name, measure, flags in (row for row in LOADS if row[0] in options.only.split(',')):
             measure, ports = turns.MEASURES[measure], dict(redis=redis, port=free_port(), http=free_port())
             with contextlib.ExitStack() as proxy:
-                port = ports[turns.front(measure)]
-                target = '%d:%d' % (port, turns.start(proxy, counter.environment + options.program + turns.USUAL.format(**ports) + flags, port))
+                command = counter.environment + options.program + turns.USUAL.format(**ports) + flags
+                target = '%d:%d' % (ports[turns.front(measure)], turns.start(proxy, command, ports['port'], ports['http']))
                 if flags:
                     fill_cache(ports)
 

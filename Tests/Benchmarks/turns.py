@@ -44,12 +44,14 @@ MEASURES = {
 }
 
 
-def start(stack, command, port):
-    """Runs `command` until `stack` is closed. Returns its process id once it listens at `port`."""
+def start(stack, command, *ports):
+    """Runs `command` until `stack` is closed. Returns its process id once it listens at all `ports`, which it opens one after another."""
     process = stack.enter_context(subprocess.Popen(shlex.split(command), stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
     stack.callback(process.kill)
     for _ in range(500):
-        with contextlib.suppress(OSError), socket.create_connection(('127.0.0.1', port)):
+        with contextlib.suppress(OSError):
+            for port in ports:
+                socket.create_connection(('127.0.0.1', port)).close()
             return process.pid
         time.sleep(.02)
     raise SystemExit('%s does not listen' % command)
