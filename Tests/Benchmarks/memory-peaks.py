@@ -35,7 +35,7 @@ MEBIBYTE = 1 << 20
 SHARE_MAX = 0.9
 # Loopback's own segments are so large that the kernel would give each socket far larger buffers than a network does.
 SEGMENT_BYTES = 1400
-# Within 3 s of its first clients, Mastergate returns the pages of files that only its start has read.
+# By then, Mastergate has returned the pages of files that only its start has read.
 STARTUP_SECONDS = 3.5
 QUIET_SECONDS = 3
 BURST_SECONDS_MAX = 60
@@ -101,7 +101,7 @@ class Trial:
         time.sleep(0.1)
 
     def sample_peak(self) -> None:
-        """The kernel's peak includes the pages of files. After the start those only grow, so the first sample behind the peak counts."""
+        """The kernel's peak includes the pages of files. If Mastergate returns some after the peak, the result is too high by a few MB."""
         # A killed process has no figures.
         with contextlib.suppress(StopIteration):
             file_bytes = int(self.gate.process.status("RssFile")) * 1024
