@@ -97,6 +97,8 @@ def test_hold_of_two_seconds_leaves_no_copy_of_a_retried_call(cell):
 
 @contextlib.contextmanager
 def stalled_master(cell):
+    # Until Redis polls again, epoll keeps the socket that was served last ahead of those that receive something in the stall.
+    cell.home.master.direct.must("PING")
     cell.home.master.process.freeze()
     try:
         yield
