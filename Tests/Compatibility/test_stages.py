@@ -98,6 +98,39 @@ def test_interruption_keeps_a_failure_and_ends_the_stage(tree, tmp_path, starts_
     assert eventually(lambda: not os.path.exists(f"/proc/{(tmp_path / 'sleeper').read_text().strip()}/cwd"))
 
 
+def test_lanes_run_beside_the_other_stages_with_the_same_seed_and_are_awaited(tree, tmp_path):
+    def meets(own, other):
+        return f'echo $SEED >{tmp_path}/{own}; timeout 30 sh -c "until cmp -s {tmp_path}/{own} {tmp_path}/{other}; do sleep 0.02; done"'
+
+    tree.commit(
+        builds="true",
+        conformance=meets("conformance", "first"),
+        browser="sleep 0.3; false",
+        storms="test $(nice) -eq 19",
+        first=meets("first", "conformance"),
+    )
+    status, results, ran = tree.check()
+    assert (status, results) == (1, ["passed", "passed", "FAILED", "passed", "passed"])
+    assert sorted(ran) == ["browser", "builds", "conformance", "first", "storms"]
+    assert tree.check()[2] == ["builds"]
+
+
+def test_interruption_ends_the_lanes_and_fails_none_of_their_stages(tree, tmp_path):
+    sleeper = tmp_path / "sleeper"
+    tree.commit(
+        builds="true",
+        browser=f"sleep 600 & echo $! >{sleeper}; wait",
+        first=f'timeout 30 sh -c "until test -s {sleeper}; do sleep 0.02; done"; kill $PPID; exit 1',
+    )
+    assert tree.check()[:2] == (130, ["passed", "not run", "not run"])
+    assert eventually(lambda: not os.path.exists(f"/proc/{sleeper.read_text().strip()}/cwd"))
+
+
+def test_no_lane_tests_the_program_of_an_earlier_build(tree):
+    tree.commit(builds="false", browser="true\nprogram = 'debug'")
+    assert tree.check() == (1, ["FAILED", "not run"], ["builds"])
+
+
 def test_only_a_stage_that_shows_its_seed_gets_a_new_one(tree):
     tree.commit(fixed="! printenv SEED", drawn='test -n "$SEED"')
     assert tree.check(SEED="5")[0] == 0

@@ -4,6 +4,7 @@
     check.py guides pods                 # these stages; `make guides` does the same
     check.py --level ci                  # all stages of that level, and of those below it
     check.py --level release             # the same, but it resumes: each commit's results are kept in .build/release-check
+                                         # After the builds, the stages that lanes.py names run beside the others.
     check.py --level release pods        # these stages of that check again. A stage that has failed once stays failed.
     check.py --level long                # only the stages of that level. It resumes too, by .build/long-check
     check.py --list
@@ -30,6 +31,8 @@ from collections.abc import Iterator
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
+from lanes import Lanes, enter, lane_of
+
 PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
 EXIT_FAILED, EXIT_INCOMPLETE, EXIT_INTERRUPTED = 1, 3, 130
 # The stage that makes a level's program. It runs again when a check resumes, because another commit may have been built meanwhile.
@@ -38,6 +41,8 @@ BUILDS = "builds"
 LONG = "long"
 # They take hours, and so keep their results.
 RESUMING_LEVELS = ("release", LONG)
+# Only this level is long enough to need lanes.
+LEVEL_WITH_LANES = "release"
 PROGRAMS = {"debug": ("debug-program", ".build/debug/mastergate"), "optimised": (".build/release/mastergate", ".build/release/mastergate")}
 # They narrow a check too, but no command of the table names them.
 NARROWING_VARIABLES = """
@@ -211,9 +216,12 @@ class Runner:
             end_descendants()
             raise
 
-    def attempt(self, stage: Stage) -> Attempt:
-        if packages := [self.table.installed[tool] for tool in stage.needs if tool in self.table.installed and not is_there(tool, self.root)]:
+    def install(self, tools: list[str]) -> None:
+        if packages := [self.table.installed[tool] for tool in tools if tool in self.table.installed and not is_there(tool, self.root)]:
             self.succeeds("make packages", PACKAGES=" ".join(packages))
+
+    def attempt(self, stage: Stage) -> Attempt:
+        self.install(stage.needs)
         if lack := self.table.lack(stage.needs):
             return Attempt(NOT_RUN, remark=lack)
         # The program of an earlier build may still be there.
@@ -283,36 +291,61 @@ def report(title: str, stages: list[Stage], record: Record) -> int:
     return status
 
 
-def check(table: Table, root: Path, level: str | None, names: list[str]) -> int:
+def run_in_turn(due: list[Stage], runner: Runner, record: Record, version: str | None, lanes: Lanes | None) -> None:
+    """Leaves the stages that have a lane to `lanes`, once the programs are built."""
+    for stage in runner.table.with_early_builds(due):
+        if lanes and lanes.runs(stage.name):
+            continue
+        print(f"== {stage.name}: {stage.about}", flush=True)
+        attempt = runner.attempt(stage)
+        if version and version_of(runner.root) != version:
+            print(f"The files have changed during the stage {stage.name}, so its result does not count. The check ends here.", flush=True)
+            subprocess.run(["git", "status", "--short"], cwd=runner.root)
+            break
+        record.add(stage, attempt)
+        print(f"== {row(stage, attempt)}", flush=True)
+        if runner.is_interrupted:
+            return
+        if lanes and stage.name == BUILDS and attempt.result == PASSED:
+            # apt takes one user at a time.
+            runner.install([tool for each in due for tool in each.needs])
+            lanes.start([each.name for each in due])
+    if lanes:
+        lanes.wait()
+
+
+def check(table: Table, root: Path, level: str | None, names: list[str], lane: str | None) -> int:
     version = version_of(root) if level in RESUMING_LEVELS else None
     record = Record(root / f".build/{level}-check/{version}.json" if version else None)
     shown = table.of_level(level) if level else table.with_included(names)
     title = f"The {level} check of {version}" if version else f"The level {level}" if level else "The stages"
+    if lane:
+        shown = [stage for stage in shown if lane_of(stage.name) == lane]
     if level and names:
         due = [stage for stage in shown if stage.name in [BUILDS, *names]]
     else:
         due = [stage for stage in shown if stage.name == BUILDS or record.verdict(stage).result == NOT_RUN]
     runner = Runner(table, root, level, record)
-    for stage in table.with_early_builds(due):
-        print(f"== {stage.name}: {stage.about}", flush=True)
-        attempt = runner.attempt(stage)
-        if version and version_of(root) != version:
-            print(f"The files have changed during the stage {stage.name}, so its result does not count. The check ends here.", flush=True)
-            subprocess.run(["git", "status", "--short"], cwd=root)
-            break
-        record.add(stage, attempt)
-        print(f"== {row(stage, attempt)}", flush=True)
-        if runner.is_interrupted:
-            report(title, shown, record)
-            print("Interrupted." + (" Run it again to resume." if version else ""))
-            return EXIT_INTERRUPTED
-    return report(title, shown, record)
+    has_lanes = level == LEVEL_WITH_LANES and not names and not lane
+    lane_command = [sys.executable, __file__, "--root", str(root), "--level", LEVEL_WITH_LANES, "--lane"]
+    try:
+        run_in_turn(due, runner, record, version, Lanes(lane_command, record.path) if has_lanes and record.path else None)
+    except KeyboardInterrupt:
+        end_descendants()
+        runner.is_interrupted = True
+    record.load()
+    status = report(title, shown, record)
+    if runner.is_interrupted:
+        print("Interrupted." + (" Run it again to resume." if version else ""))
+        return EXIT_INTERRUPTED
+    return status
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="STAGE")
     parser.add_argument("--level", choices=["test", "ci", "release", LONG])
+    parser.add_argument("--lane", help=argparse.SUPPRESS)
     parser.add_argument("--list", action="store_true", help="print the stages, each with its level")
     parser.add_argument("--root", type=Path, default=Path(__file__).resolve().parents[2], help="the source tree")
     options = parser.parse_args()
@@ -330,7 +363,9 @@ def main() -> int:
     if not options.level and not options.names:
         parser.error("name a stage or a level. `make stages` lists them.")
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    return check(table, options.root.resolve(), options.level, options.names)
+    if options.lane:
+        enter(options.lane)
+    return check(table, options.root.resolve(), options.level, options.names, options.lane)
 
 
 if __name__ == "__main__":
