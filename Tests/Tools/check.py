@@ -31,7 +31,7 @@ from collections.abc import Iterator
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
-from lanes import Lanes, enter, lane_of
+from lanes import STAGES, Lanes, enter
 
 PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
 EXIT_FAILED, EXIT_INCOMPLETE, EXIT_INTERRUPTED = 1, 3, 130
@@ -320,7 +320,7 @@ def check(table: Table, root: Path, level: str | None, names: list[str], lane: s
     shown = table.of_level(level) if level else table.with_included(names)
     title = f"The {level} check of {version}" if version else f"The level {level}" if level else "The stages"
     if lane:
-        shown = [stage for stage in shown if lane_of(stage.name) == lane]
+        shown = [stage for name in STAGES[lane] for stage in shown if stage.name == name]
     if level and names:
         due = [stage for stage in shown if stage.name in [BUILDS, *names]]
     else:
@@ -345,7 +345,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="STAGE")
     parser.add_argument("--level", choices=["test", "ci", "release", LONG])
-    parser.add_argument("--lane", help=argparse.SUPPRESS)
+    parser.add_argument("--lane", choices=STAGES, help=argparse.SUPPRESS)
     parser.add_argument("--list", action="store_true", help="print the stages, each with its level")
     parser.add_argument("--root", type=Path, default=Path(__file__).resolve().parents[2], help="the source tree")
     options = parser.parse_args()

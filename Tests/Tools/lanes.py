@@ -6,11 +6,13 @@ import subprocess
 from pathlib import Path
 
 WAITING, IDLE = "waiting", "idle"
+# In the order in which they run.
 STAGES = {
-    # They mostly wait for timeouts and failovers.
+    # Most of them wait for timeouts and failovers. The first ones need the least CPU, because the matrix runs beside them.
     WAITING: """
-        write-histories running-allocations round-trips memory-peaks failover-waits older-servers doctor-judge conformance job-queues
-        sentinel-clients steady-libraries http-clients front-ends browser status-page check-deploy pods-tls hit-counter check-deb""".split(),  # noqa: SIM905
+        write-histories running-allocations round-trips memory-peaks failover-waits test-integration newest-servers older-servers isolation
+        allocations guides instructions doctor-judge conformance job-queues sentinel-clients steady-libraries http-clients front-ends browser
+        status-page check-deploy pods-tls hit-counter check-deb""".split(),  # noqa: SIM905
     # Real time does not matter to them, so they get only the CPU that the others leave.
     IDLE: ["storms", "fuzz-targets"],
 }
