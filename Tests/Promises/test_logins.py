@@ -155,6 +155,14 @@ def test_refusal_of_a_value_that_is_still_being_sent_arrives(cell):
         expect(is_error(reply, "ERR") and "Protocol error: unauthenticated" in reply.text, f"SET: {reply}")
 
 
+@promise(LOCKED, [RESP2])
+def test_refused_discard_fails_no_other_command(cell):
+    stranger = cell.open(cell.gate(WATCHED, ready=False))
+    assert is_error(stranger.call("PING"), "NOAUTH")
+    replies = stranger.pipeline(["DISCARD"], ["INCR", cell.key()])
+    expect(all(is_error(reply, "NOAUTH") for reply in replies), f"the replies: {replies}")
+
+
 @promise(LOCKED, RESP)
 def test_wrong_password_is_refused(cell):
     client = cell.open(cell.gate(WATCHED, ready=False))

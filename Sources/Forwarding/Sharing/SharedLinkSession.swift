@@ -200,16 +200,18 @@ public struct SharedLinkSession: ~Copyable {
             return before ?? refused(error, verdict, trust, next: range.upperBound)
         }
         // Everything that other clients have sent since would belong to it.
-        if kind == .discard, trust.isShared, !Self.isOutsideTransaction(error) { return before ?? .failed("a transaction that DISCARD did not end") }
+        if kind == .discard, trust.isShared, leavesTransactionOpen(error) { return before ?? .failed("a transaction that DISCARD did not end") }
         tally.countError(kind)
         trust.clientTally?.countError(kind)
         if let owner = ledger.next { observer?.sawError(partialBytes == 0 ? error : error.extracting(0..<0), for: owner) }
         return nil
     }
 
-    /// Returns whether `error` answers a client's own DISCARD, which had no transaction to end.
-    private static func isOutsideTransaction(_ error: Span<UInt8>) -> Bool {
-        error.begins(with: "-ERR DISCARD without MULTI") || error.begins(with: "-ERR wrong number")
+    /// Judges the error of a DISCARD. Only the proxy's own follows a MULTI here, so a client's has nothing to end, whatever the error says.
+    private func leavesTransactionOpen(_ error: Span<UInt8>) -> Bool {
+        var isOwn: Bool = false
+        ledger.forEachRequest(countMax: 1) { _, request, _ in isOwn = RequestArguments.all(of: request).first.map(OwnCommand.isSpelling) ?? false }
+        return isOwn && !error.begins(with: "-ERR DISCARD without MULTI")
     }
 
     @inline(never) private func reportLarge(_ byteCount: Int) {
