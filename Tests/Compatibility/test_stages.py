@@ -115,6 +115,12 @@ def test_lanes_run_beside_the_other_stages_with_the_same_seed_and_are_awaited(tr
     assert tree.check()[2] == ["builds"]
 
 
+def test_stage_that_needs_a_quiet_machine_runs_after_the_others(tree):
+    tree.commit(builds="true", instructions="true", browser=f"sleep 0.5; echo ended >>{tree.journal}", last="true")
+    ran = tree.check()[2]
+    assert (len(ran), ran[-1]) == (5, "instructions")
+
+
 def test_interruption_ends_the_lanes_and_fails_none_of_their_stages(tree, tmp_path):
     sleeper = tmp_path / "sleeper"
     tree.commit(

@@ -31,7 +31,7 @@ from collections.abc import Iterator
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
-from lanes import STAGES, Lanes, enter
+from lanes import ALONE, STAGES, Lanes, enter
 
 PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
 EXIT_FAILED, EXIT_INCOMPLETE, EXIT_INTERRUPTED = 1, 3, 130
@@ -293,9 +293,11 @@ def report(title: str, stages: list[Stage], record: Record) -> int:
 
 def run_in_turn(due: list[Stage], runner: Runner, record: Record, version: str | None, lanes: Lanes | None) -> None:
     """Leaves the stages that have a lane to `lanes`, once the programs are built."""
-    for stage in runner.table.with_early_builds(due):
-        if lanes and lanes.runs(stage.name):
-            continue
+    for stage in sorted(runner.table.with_early_builds(due), key=lambda each: each.name in ALONE):
+        if lanes:
+            if lanes.runs(stage.name):
+                continue
+            lanes.make_room_for(stage.name)
         print(f"== {stage.name}: {stage.about}", flush=True)
         attempt = runner.attempt(stage)
         if version and version_of(runner.root) != version:
@@ -320,7 +322,7 @@ def check(table: Table, root: Path, level: str | None, names: list[str], lane: s
     shown = table.of_level(level) if level else table.with_included(names)
     title = f"The {level} check of {version}" if version else f"The level {level}" if level else "The stages"
     if lane:
-        shown = [stage for name in STAGES[lane] for stage in shown if stage.name == name]
+        shown = [stage for stage in shown if stage.name in STAGES[lane]]
     if level and names:
         due = [stage for stage in shown if stage.name in [BUILDS, *names]]
     else:

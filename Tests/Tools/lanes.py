@@ -6,16 +6,16 @@ import subprocess
 from pathlib import Path
 
 WAITING, IDLE = "waiting", "idle"
-# In the order in which they run.
 STAGES = {
-    # Most of them wait for timeouts and failovers. The first ones need the least CPU, because the matrix runs beside them.
+    # They mostly wait for timeouts and failovers.
     WAITING: """
-        write-histories running-allocations round-trips memory-peaks failover-waits test-integration newest-servers older-servers isolation
-        allocations guides instructions doctor-judge conformance job-queues sentinel-clients steady-libraries http-clients front-ends browser
-        status-page check-deploy pods-tls hit-counter check-deb""".split(),  # noqa: SIM905
+        write-histories running-allocations round-trips memory-peaks failover-waits doctor-judge conformance job-queues sentinel-clients
+        steady-libraries http-clients front-ends browser status-page check-deploy pods-tls hit-counter check-deb""".split(),  # noqa: SIM905
     # Real time does not matter to them, so they get only the CPU that the others leave.
     IDLE: ["storms", "fuzz-targets"],
 }
+# These come last, with only the idle lane beside them. Load makes replies late, which changes the count of instructions. Kubernetes takes both cores.
+ALONE = ("instructions", "kubernetes")
 LOWEST_PRIORITY = 19
 
 
@@ -52,6 +52,10 @@ class Lanes:
 
     def runs(self, stage: str) -> bool:
         return lane_of(stage) in self.processes
+
+    def make_room_for(self, stage: str) -> None:
+        if stage in ALONE and WAITING in self.processes:
+            self.processes[WAITING].wait()
 
     def wait(self) -> None:
         for process in self.processes.values():
