@@ -10,6 +10,7 @@ import records
 from processes import eventually
 
 CHECK = records.ROOT / "Tests/Tools/check.py"
+WAITING = "\nlane = 'waiting'"
 FORMER_TARGETS = """
     allocations bench browser check-deb check-deploy conformance containers doctor-judge failover-waits fuzz guides hit-counter http-clients
     instructions isolation job-queues kubernetes migration-rate pods pods-tls round-trips sanitize sentinel-clients soak status-page
@@ -104,9 +105,9 @@ def test_lanes_run_beside_the_other_stages_with_the_same_seed_and_are_awaited(tr
 
     tree.commit(
         builds="true",
-        conformance=meets("conformance", "first"),
-        browser="sleep 0.3; false",
-        storms="test $(nice) -eq 19",
+        conformance=meets("conformance", "first") + WAITING,
+        browser="sleep 0.3; false" + WAITING,
+        storms="test $(nice) -eq 19\nlane = 'idle'",
         first=meets("first", "conformance"),
     )
     status, results, ran = tree.check()
@@ -116,7 +117,7 @@ def test_lanes_run_beside_the_other_stages_with_the_same_seed_and_are_awaited(tr
 
 
 def test_stage_that_needs_a_quiet_machine_runs_after_the_others(tree):
-    tree.commit(builds="true", instructions="true", browser=f"sleep 0.5; echo ended >>{tree.journal}", last="true")
+    tree.commit(builds="true", instructions="true\nalone = true", browser=f"sleep 0.5; echo ended >>{tree.journal}{WAITING}", last="true")
     ran = tree.check()[2]
     assert (len(ran), ran[-1]) == (5, "instructions")
 
@@ -125,7 +126,7 @@ def test_interruption_ends_the_lanes_and_fails_none_of_their_stages(tree, tmp_pa
     sleeper = tmp_path / "sleeper"
     tree.commit(
         builds="true",
-        browser=f"sleep 600 & echo $! >{sleeper}; wait",
+        browser=f"sleep 600 & echo $! >{sleeper}; wait{WAITING}",
         first=f'timeout 30 sh -c "until test -s {sleeper}; do sleep 0.02; done"; kill $PPID; exit 1',
     )
     assert tree.check()[:2] == (130, ["passed", "not run", "not run"])
@@ -133,7 +134,7 @@ def test_interruption_ends_the_lanes_and_fails_none_of_their_stages(tree, tmp_pa
 
 
 def test_no_lane_tests_the_program_of_an_earlier_build(tree):
-    tree.commit(builds="false", browser="true\nprogram = 'debug'")
+    tree.commit(builds="false", browser="true\nprogram = 'debug'" + WAITING)
     assert tree.check() == (1, ["FAILED", "not run"], ["builds"])
 
 

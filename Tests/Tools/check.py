@@ -4,7 +4,7 @@
     check.py guides pods                 # these stages; `make guides` does the same
     check.py --level ci                  # all stages of that level, and of those below it
     check.py --level release             # the same, but it resumes: each commit's results are kept in .build/release-check
-                                         # After the builds, the stages that lanes.py names run beside the others.
+                                         # After the builds, the stages that have a lane run beside the others.
     check.py --level release pods        # these stages of that check again. A stage that has failed once stays failed.
     check.py --level long                # only the stages of that level. It resumes too, by .build/long-check
     check.py --list
@@ -31,7 +31,7 @@ from collections.abc import Iterator
 from dataclasses import asdict, dataclass, field, replace
 from pathlib import Path
 
-from lanes import ALONE, STAGES, Lanes, enter
+from lanes import IDLE, Lanes, enter
 
 PASSED, FAILED, NOT_RUN = "passed", "FAILED", "not run"
 EXIT_FAILED, EXIT_INCOMPLETE, EXIT_INTERRUPTED = 1, 3, 130
@@ -66,6 +66,8 @@ class Stage:
     includes: list[str] = field(default_factory=list)
     replaces: list[str] = field(default_factory=list)
     if_changed: list[str] = field(default_factory=list)
+    lane: str | None = None
+    alone: bool = False
 
     @property
     def draws_seeds(self) -> bool:
@@ -293,11 +295,11 @@ def report(title: str, stages: list[Stage], record: Record) -> int:
 
 def run_in_turn(due: list[Stage], runner: Runner, record: Record, version: str | None, lanes: Lanes | None) -> None:
     """Leaves the stages that have a lane to `lanes`, once the programs are built."""
-    for stage in sorted(runner.table.with_early_builds(due), key=lambda each: each.name in ALONE):
-        if lanes:
-            if lanes.runs(stage.name):
-                continue
-            lanes.make_room_for(stage.name)
+    for stage in sorted(runner.table.with_early_builds(due), key=lambda each: each.alone):
+        if lanes and lanes.runs(stage.lane):
+            continue
+        if lanes and stage.alone:
+            lanes.wait(excepting=IDLE)
         print(f"== {stage.name}: {stage.about}", flush=True)
         attempt = runner.attempt(stage)
         if version and version_of(runner.root) != version:
@@ -311,7 +313,7 @@ def run_in_turn(due: list[Stage], runner: Runner, record: Record, version: str |
         if lanes and stage.name == BUILDS and attempt.result == PASSED:
             # apt takes one user at a time.
             runner.install([tool for each in due for tool in each.needs])
-            lanes.start([each.name for each in due])
+            lanes.start({each.lane for each in due if each.lane})
     if lanes:
         lanes.wait()
 
@@ -322,7 +324,7 @@ def check(table: Table, root: Path, level: str | None, names: list[str], lane: s
     shown = table.of_level(level) if level else table.with_included(names)
     title = f"The {level} check of {version}" if version else f"The level {level}" if level else "The stages"
     if lane:
-        shown = [stage for stage in shown if stage.name in STAGES[lane]]
+        shown = [stage for stage in shown if stage.lane == lane]
     if level and names:
         due = [stage for stage in shown if stage.name in [BUILDS, *names]]
     else:
@@ -347,7 +349,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="STAGE")
     parser.add_argument("--level", choices=["test", "ci", "release", LONG])
-    parser.add_argument("--lane", choices=STAGES, help=argparse.SUPPRESS)
+    parser.add_argument("--lane", help=argparse.SUPPRESS)
     parser.add_argument("--list", action="store_true", help="print the stages, each with its level")
     parser.add_argument("--root", type=Path, default=Path(__file__).resolve().parents[2], help="the source tree")
     options = parser.parse_args()

@@ -5,22 +5,9 @@ import os
 import subprocess
 from pathlib import Path
 
-WAITING, IDLE = "waiting", "idle"
-STAGES = {
-    # They mostly wait for timeouts and failovers.
-    WAITING: """
-        write-histories running-allocations round-trips memory-peaks failover-waits doctor-judge conformance job-queues sentinel-clients
-        steady-libraries http-clients front-ends browser status-page check-deploy pods-tls hit-counter check-deb""".split(),  # noqa: SIM905
-    # Real time does not matter to them, so they get only the CPU that the others leave.
-    IDLE: ["storms", "fuzz-targets"],
-}
-# These come last, with only the idle lane beside them. Load makes replies late, which changes the count of instructions. Kubernetes takes both cores.
-ALONE = ("instructions", "kubernetes")
+# It gets only the CPU that the others leave.
+IDLE = "idle"
 LOWEST_PRIORITY = 19
-
-
-def lane_of(stage: str) -> str | None:
-    return next((lane for lane, stages in STAGES.items() if stage in stages), None)
 
 
 def enter(lane: str) -> None:
@@ -40,8 +27,8 @@ class Lanes:
         self.record = record
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
 
-    def start(self, stages: list[str]) -> None:
-        for lane in sorted(set(filter(None, map(lane_of, stages)))):
+    def start(self, lanes: set[str]) -> None:
+        for lane in sorted(lanes):
             log = self.record.with_suffix(f".{lane}.log")
             print(f"The lane {lane} runs meanwhile, and writes to {log}", flush=True)
             with log.open("a") as file:
@@ -50,13 +37,10 @@ class Lanes:
                     [*self.command, lane], stdin=subprocess.DEVNULL, stdout=file, stderr=file, start_new_session=True
                 )
 
-    def runs(self, stage: str) -> bool:
-        return lane_of(stage) in self.processes
+    def runs(self, lane: str | None) -> bool:
+        return lane in self.processes
 
-    def make_room_for(self, stage: str) -> None:
-        if stage in ALONE and WAITING in self.processes:
-            self.processes[WAITING].wait()
-
-    def wait(self) -> None:
-        for process in self.processes.values():
-            process.wait()
+    def wait(self, excepting: str | None = None) -> None:
+        for lane, process in self.processes.items():
+            if lane != excepting:
+                process.wait()
