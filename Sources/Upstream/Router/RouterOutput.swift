@@ -13,7 +13,7 @@ public protocol RouterClient: AnyObject {
     var patienceMilliseconds: Int? { get }
     /// Returns whether held requests must wait until it is known that the client is still there; see ``DepartureCheck``.
     func mayHaveLeftUnseen() -> Bool
-    /// Receives bytes of replies, in order. `count` replies end in them, and the last one may be incomplete.
+    /// Receives bytes of replies, in order. `count` replies end in them. A part of the next, or messages if it takes them together, may follow.
     func receivedRouted(_ bytes: UnsafeRawBufferPointer, completing count: Int)
     /// Receives whole messages that answer nothing, between two replies.
     func receivedMessages(_ bytes: UnsafeRawBufferPointer)
@@ -272,11 +272,16 @@ final class RouterOutput: ClusterAnswers, TurnEndWorker {
         while index < events.count, let receiver {
             let (first, taking) = (index, receiver.replyTaking)
             while case .reply = events[first].event, !taking.isSingly, index + 1 < events.count, case .reply = events[index + 1].event { index += 1 }
+            let last: Int = index
+            // The client goes on at its last reply, and a RESET or QUIT would drop the messages that Redis has sent with that reply.
+            if case .reply = events[first].event, case .together = taking, last + 1 < events.count, case .messages = events[last + 1].event {
+                index += 1
+            }
             let part = UnsafeRawBufferPointer(rebasing: all[start..<events[index].end])
-            switch events[index].event {
+            switch events[first].event {
             case .reply:
-                taking.ends?.offsets = (first...index).map { events[$0].end - start }
-                receiver.receivedRouted(part, completing: index - first + 1)
+                taking.ends?.offsets = (first...last).map { events[$0].end - start }
+                receiver.receivedRouted(part, completing: last - first + 1)
             case .messages: receiver.receivedMessages(part)
             case .failure(let failure): receiver.requestFailed(failure)
             case .retraction: if !receiver.forgetsBegunReply() { receiver.routerDisconnects(.replyCutShort) }

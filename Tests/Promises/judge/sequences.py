@@ -89,6 +89,8 @@ CHOSEN = [
         WATCH h:a; MULTI; MULTI; SET h:a 1; EXEC
         MULTI; SET h:a 1; QUIT
         SUBSCRIBE h:news; QUIT
+        HELLO 3; CLIENT TRACKING ON; GET h:a; INCR h:a; RESET; PING
+        HELLO 3; CLIENT TRACKING ON; GET h:a; INCR h:a; QUIT
     """.strip().splitlines()
 ]
 
