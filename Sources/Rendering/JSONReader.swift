@@ -152,7 +152,7 @@ private struct JSONCommandReader {
     /// Appends one argument as a bulk string. Returns the range of its bytes in the output.
     private mutating func argument(in text: Span<UInt8>, to output: inout [UInt8]) throws(JSONProblem) -> Range<Int> {
         switch scanner.peek(in: text) {
-        case nil: throw problem("the text ends early")
+        case nil: throw problem("the JSON ends early")
         case UInt8(ascii: "\""):
             guard let plain = scanner.plainString(in: text) else { return try appendEscapedString(in: text, to: &output) }
             return append(text.extracting(plain), to: &output)

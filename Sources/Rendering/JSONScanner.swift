@@ -129,7 +129,7 @@ package struct JSONScanner {
     /// - Parameter depth: deepest nesting allowed within it.
     mutating func value(in text: Span<UInt8>, depth: Int) throws(JSONProblem) {
         switch peek(in: text) {
-        case nil: throw JSONProblem(offset: index, reason: "the text ends early")
+        case nil: throw JSONProblem(offset: index, reason: "the JSON ends early")
         case UInt8(ascii: "\""): try skipString(in: text)
         case UInt8(ascii: "["): try list(closing: UInt8(ascii: "]"), isObject: false, in: text, depth: depth)
         case UInt8(ascii: "{"): try list(closing: UInt8(ascii: "}"), isObject: true, in: text, depth: depth)
@@ -156,7 +156,7 @@ package struct JSONScanner {
     /// Consumes the closing bracket of an array or object.
     package mutating func close(with bracket: UInt8, in text: Span<UInt8>) throws(JSONProblem) {
         guard take(bracket, in: text) else {
-            throw JSONProblem(offset: index, reason: index == text.count ? "the text ends early" : "a comma or a bracket is missing")
+            throw JSONProblem(offset: index, reason: index == text.count ? "the JSON ends early" : "a comma or a bracket is missing")
         }
     }
 

@@ -136,7 +136,7 @@ private func problem(_ text: String, rules: JSONCommandRules = narrow) -> String
             ("[]", "1: a command begins with its name, a string"), ("[1]", "1: a command begins with its name, a string"),
             (#"[["GET"]]"#, "1: a command begins with its name, a string"), ("[null]", "1: a command begins with its name, a string"),
             (#"["GET" "k"]"#, "7: a comma or a bracket is missing"), (#"["GET",]"#, "7: this is no value"),
-            (#"["GET","k""#, "10: the text ends early"), (#"["GET","k"] x"#, "12: something stands behind the value"),
+            (#"["GET","k""#, "10: the JSON ends early"), (#"["GET","k"] x"#, "12: something stands behind the value"),
             (#"["GET","k"][]"#, "11: something stands behind the value"), (#"["GET","k"#, "7: a string does not end"),
             (#"["GET",'k']"#, "7: this is no value"), (#"["GET",nul]"#, "7: this is no value"), (#"["GET",True]"#, "7: this is no value"),
             (#"["GET",truex]"#, "11: a comma or a bracket is missing"), (#"["GET",01]"#, "8: a comma or a bracket is missing"),

@@ -161,7 +161,7 @@ public struct GatewayAnswer: Error, CustomStringConvertible {
         status: 401, message: "a user name and password are required",
         fields: "WWW-Authenticate: Basic realm=\"mastergate\", charset=\"UTF-8\"\r\n")
     /// 403: the client may not run this command, or may not connect at all.
-    public static let forbidden = GatewayAnswer(status: 403, message: "this is not allowed here; see http.acl")
+    public static let forbidden = GatewayAnswer(status: 403, message: "this is not allowed here; see http.acl, and the rights of a token")
     /// 403: a trusted proxy has named a client that may not connect.
     public static let addressNotAllowed = GatewayAnswer(status: 403, message: "the client's address is not allowed here; see http.forwarded_allow")
     /// 403: an allowlist or a rule cannot judge the client.

@@ -34,7 +34,7 @@ struct JSONTreeReader {
     }
 
     private mutating func node(in text: Span<UInt8>, depth: Int, path: String) throws(JSONProblem) -> YAMLNode {
-        guard let first = scanner.peek(in: text) else { throw problem("the text ends early") }
+        guard let first = scanner.peek(in: text) else { throw problem("the JSON ends early") }
         nodeCount += 1
         guard nodeCount <= limits.nodes else { throw problem("the text has too many values") }
         guard depth < limits.depth else { throw problem("the text nests too deep") }
