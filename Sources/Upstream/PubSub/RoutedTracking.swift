@@ -33,8 +33,8 @@ final class RoutedTracking {
     var isBroadcast: Bool { has("BCAST") }
     /// The number of the client that gets the invalidations; nil for the client itself.
     var target: Int? { relay?.target }
-    /// Translates the names of changed keys; nil where that is not needed.
-    private var names: TrackedNames? { TrackedNames(router.group.map.routes, accepted) }
+    /// Translates the names of changed keys, which still come until the masters have turned tracking off; nil where that is not needed.
+    private var names: TrackedNames? { TrackedNames(router.group.map.routes, accepted ?? former?.accepted) }
 
     private func has(_ word: StaticString) -> Bool { accepted.map { TrackingRequest.has(word, in: $0.last) } ?? false }
 

@@ -10,7 +10,7 @@ final class ConnectionState {
     private unowned let router: Router
     private let subscriptions: RoutedSubscriptions
     private let monitor: RoutedMonitor
-    private let tracking: RoutedTracking
+    let tracking: RoutedTracking
     private(set) var silence = Silence.none
     /// CLIENT NO-EVICT and NO-TOUCH.
     private var flags = LinkOptions()

@@ -501,7 +501,7 @@ final class RouterLinks: ClusterLinks, FrontConnection {
     func writeWasDropped() { router.client.flatMap { context.clients[$0] }?.writeWasDropped() }
     func hasGivenUp(afterMilliseconds waited: Int) -> Bool { router.receiver?.patienceMilliseconds.map { waited >= $0 } ?? false }
     func receivedPush(_ message: Span<UInt8>, from link: SharedLink) {
-        if tracking?.take(message, from: link.pool.index) != true { session.push(message) }
+        if router.connection?.tracking.take(message, from: link.pool.index) != true { session.push(message) }
     }
 
     func received(_ bytes: UnsafeRawBufferPointer, completing count: Int, from link: SharedLink) {
