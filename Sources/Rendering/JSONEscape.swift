@@ -11,7 +11,7 @@ struct JSONEscape {
     ///
     /// - Parameter replacesHalves: whether half of a surrogate pair becomes U+FFFD instead of an error.
     @inline(always) init(at index: Int, in text: Span<UInt8>, replacesHalves: Bool) throws(JSONProblem) {
-        guard index + 1 < text.count else { throw JSONProblem(offset: index, reason: "a string does not end") }
+        guard index + 1 < text.count else { throw JSONProblem(offset: index, reason: "a JSON string does not end") }
         switch text[index + 1] {
         case UInt8(ascii: "\""), UInt8(ascii: "\\"), UInt8(ascii: "/"): self.init(Unicode.Scalar(text[index + 1]))
         case UInt8(ascii: "b"): self.init("\u{8}")

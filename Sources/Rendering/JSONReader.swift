@@ -112,7 +112,7 @@ private struct JSONCommandReader {
     }
 
     mutating func command(in text: Span<UInt8>, to output: inout [UInt8]) throws(JSONProblem) -> JSONCommand {
-        guard scanner.take(UInt8(ascii: "["), in: text) else { throw problem("a command is a list") }
+        guard scanner.take(UInt8(ascii: "["), in: text) else { throw problem("each command is a JSON list") }
         guard scanner.peek(in: text) == UInt8(ascii: "\"") else { throw problem("a command begins with its name, a string") }
         let start = output.count
         CommandWriter.appendHead(argumentCount: 0, to: &output)

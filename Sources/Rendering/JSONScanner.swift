@@ -52,7 +52,7 @@ package struct JSONScanner {
         index &+= 1
         var hasEnded: Bool = false
         while !hasEnded {
-            guard index < text.count else { throw JSONProblem(offset: opening, reason: "a string does not end") }
+            guard index < text.count else { throw JSONProblem(offset: opening, reason: "a JSON string does not end") }
             let limit: Int = min(text.count, index &+ Self.chunkBytes)
             // No escape is shorter than its bytes. The last character may cross the limit, and eight bytes are stored at once.
             try output.append(atMost: limit &- index &+ 16) { (writer: inout RawWriter) throws(JSONProblem) in
@@ -162,6 +162,6 @@ package struct JSONScanner {
 
     /// Checks that only white space is left.
     package mutating func end(in text: Span<UInt8>) throws(JSONProblem) {
-        guard peek(in: text) == nil else { throw JSONProblem(offset: index, reason: "something stands behind the value") }
+        guard peek(in: text) == nil else { throw JSONProblem(offset: index, reason: "something stands behind the JSON") }
     }
 }

@@ -132,12 +132,12 @@ private func problem(_ text: String, rules: JSONCommandRules = narrow) -> String
     @Test(
         "anything that is not a command is refused with the position and reason",
         arguments: [
-            ("", "0: a command is a list"), ("{}", "0: a command is a list"), ("\"GET\"", "0: a command is a list"),
+            ("", "0: each command is a JSON list"), ("{}", "0: each command is a JSON list"), ("\"GET\"", "0: each command is a JSON list"),
             ("[]", "1: a command begins with its name, a string"), ("[1]", "1: a command begins with its name, a string"),
             (#"[["GET"]]"#, "1: a command begins with its name, a string"), ("[null]", "1: a command begins with its name, a string"),
             (#"["GET" "k"]"#, "7: a comma or a bracket is missing"), (#"["GET",]"#, "7: this is no value"),
-            (#"["GET","k""#, "10: the JSON ends early"), (#"["GET","k"] x"#, "12: something stands behind the value"),
-            (#"["GET","k"][]"#, "11: something stands behind the value"), (#"["GET","k"#, "7: a string does not end"),
+            (#"["GET","k""#, "10: the JSON ends early"), (#"["GET","k"] x"#, "12: something stands behind the JSON"),
+            (#"["GET","k"][]"#, "11: something stands behind the JSON"), (#"["GET","k"#, "7: a JSON string does not end"),
             (#"["GET",'k']"#, "7: this is no value"), (#"["GET",nul]"#, "7: this is no value"), (#"["GET",True]"#, "7: this is no value"),
             (#"["GET",truex]"#, "11: a comma or a bracket is missing"), (#"["GET",01]"#, "8: a comma or a bracket is missing"),
             (#"["GET",+1]"#, "7: this is no value"), (#"["GET",.5]"#, "7: this is no value"), (#"["GET",1.]"#, "7: this is no value"),
@@ -150,8 +150,8 @@ private func problem(_ text: String, rules: JSONCommandRules = narrow) -> String
             (#"["GET","\ud83cx"]"#, "8: half a surrogate pair is no character"),
             ("[\"GET\",\"a\nb\"]", "9: a control character in a string has to be escaped"),
             ("[\"GET\",\"\u{0}\"]", "8: a control character in a string has to be escaped"),
-            ("\u{FEFF}\u{FEFF}[\"GET\"]", "3: a command is a list"), ("[\"GET\"/**/]", "6: a comma or a bracket is missing"),
-            ("\u{A0}[\"GET\"]", "0: a command is a list"),
+            ("\u{FEFF}\u{FEFF}[\"GET\"]", "3: each command is a JSON list"), ("[\"GET\"/**/]", "6: a comma or a bracket is missing"),
+            ("\u{A0}[\"GET\"]", "0: each command is a JSON list"),
         ])
     func refused(text: String, expected: String) {
         #expect(problem(text) == expected)
