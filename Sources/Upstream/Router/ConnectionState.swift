@@ -76,10 +76,10 @@ final class ConnectionState {
         }
     }
 
-    /// Returns whether a request must wait until the client's subscriptions stand again.
+    /// Returns whether a request waits until the subscriptions stand again, or an UNSUBSCRIBE for earlier commands, which may publish.
     func delays(_ bytes: Span<UInt8>, _ request: Request) -> Bool {
-        SubscriptionKind.change(by: request.kind) == nil
-            && subscriptions.delays(isPing: ASCII.equalsIgnoringCase(bytes.extracting(request.frame.name), "PING"))
+        if let (_, isNew) = SubscriptionKind.change(by: request.kind) { return !isNew && router.session.unansweredCount > 0 }
+        return subscriptions.delays(isPing: ASCII.equalsIgnoringCase(bytes.extracting(request.frame.name), "PING"))
     }
 
     /// Returns whether the client wants no reply to its next request, whoever answers it.

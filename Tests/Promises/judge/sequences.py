@@ -91,6 +91,7 @@ CHOSEN = [
         SUBSCRIBE h:news; QUIT
         HELLO 3; CLIENT TRACKING ON; GET h:a; INCR h:a; RESET; PING
         HELLO 3; CLIENT TRACKING ON; GET h:a; INCR h:a; QUIT
+        HELLO 3; SUBSCRIBE h:news; PUBLISH h:news text; UNSUBSCRIBE; PING
         HELLO 3; CLIENT TRACKING ON; GET h:a; INCR h:a; CLIENT TRACKING OFF; PING
     """.strip().splitlines()
 ]
