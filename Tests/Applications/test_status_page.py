@@ -57,9 +57,7 @@ class Browser:
 
     def run(self, url, *flags):
         words = [self.program, '--headless=new', '--no-sandbox', '--disable-gpu', '--hide-scrollbars', '--no-first-run',
-                 '--disable-background-networking', '--user-data-dir=' + self.profile, '--enable-logging=stderr', '--v=0',
-                 # The page holds a stream open, so that it never ends by itself.
-                 '--timeout=3000'] + list(flags) + [url]
+                 '--disable-background-networking', '--user-data-dir=' + self.profile, '--enable-logging=stderr', '--v=0'] + list(flags) + [url]
         done = subprocess.run(words, stdin=subprocess.DEVNULL, capture_output=True, timeout=120)
         assert not [line for line in done.stderr.decode(errors='replace').split('\n') if ':CONSOLE' in line]
         return done.stdout.decode(errors='replace')
