@@ -1,5 +1,3 @@
-import Bytes
-
 /// The keys, channels and databases that a client may use.
 public struct AccessRestriction: Sendable, Equatable {
     /// Glob patterns of the allowed keys; nil for every key.

@@ -1,7 +1,6 @@
 import Access
 import Bytes
 import Diagnosis
-import RESP
 import Watch
 
 /// Asks one sentinel, on a connection of its own, for its certificate and whether `sentinel.user` may ask for a failover.

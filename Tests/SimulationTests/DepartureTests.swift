@@ -60,6 +60,51 @@ import Testing
         }
     }
 
+    @Test("a write that waits behind a reply in a short hold runs only if its client has stayed", arguments: ["stays", "closes", "resets"])
+    func behindReplyInShortHold(client behaviour: String) throws {
+        try World.run { world in
+            let proxy = try world.startProxy()
+            let client = PlainClient(of: proxy, in: world)
+            try #require(client.call("WATCH", "k").reply == .ok)
+            world.timeline.run(for: 1000)
+            world.servers[0].process.freeze(for: 170)
+            client.send("GET", "k")
+            world.timeline.run(for: 5)
+            proxy.operate { $0.pauseAllProcesses(nil) { _ in } }
+            world.timeline.run(for: 5)
+            client.send("RPUSH", "list", "last")
+            if behaviour == "closes" { client.close() }
+            if behaviour == "resets" {
+                world.timeline.run(for: 5)
+                client.reset()
+            }
+            world.timeline.run(for: 120)
+            proxy.operate { $0.resume(nil) { _ in } }
+            world.timeline.run(for: 1000)
+            #expect(world.servers[0].count(of: "last") == (behaviour == "stays" ? 1 : 0))
+        }
+    }
+
+    @Test("a load that has ended before a short hold runs whole") func loadBeforeShortHold() throws {
+        try World.run { world in
+            let proxy = try world.startProxy()
+            let client = PlainClient(of: proxy, in: world)
+            client.call("GET", "k")
+            world.timeline.run(for: 1000)
+            world.servers[0].process.freeze(for: 170)
+            client.send("GET", "k")
+            client.send("WATCH", "k")
+            client.send("RPUSH", "list", "last")
+            client.close()
+            world.timeline.run(for: 20)
+            proxy.operate { $0.pauseAllProcesses(nil) { _ in } }
+            world.timeline.run(for: 120)
+            proxy.operate { $0.resume(nil) { _ in } }
+            world.timeline.run(for: 1000)
+            #expect(world.servers[0].count(of: "last") == 1)
+        }
+    }
+
     @Test(
         "a client that has closed is released, although its reply never comes; one that stays keeps waiting",
         arguments: [["GET", "k"], ["WATCH", "k"]])

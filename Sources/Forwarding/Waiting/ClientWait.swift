@@ -44,6 +44,7 @@ public enum ClientWait: CaseIterable, Sendable {
         public var isReplyWithheld: Bool = false
         /// Whether it has sent CLIENT REPLY OFF, so that it cannot run into a timeout.
         public var wantsNoReplies: Bool = false
+        public var isInHold: Bool = false
         public var isIdleTimeOver: Bool = false
         public var isLoginTimeOver: Bool = false
 

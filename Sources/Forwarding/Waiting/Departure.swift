@@ -6,7 +6,7 @@
 ///
 /// A direct client's short tail would run ahead of whatever the program writes next. So in a stall it goes out at once, past all limits that
 /// only spare other clients. The stages decide about what cannot go even then, and about a long tail: Redis would run that in turns with the
-/// program's next writes, and only while the client takes its replies.
+/// program's next writes, and only while the client takes its replies. An end in a hold drops the tail, since the hold may end before the next reply.
 ///
 /// Every idle client has one, so it takes one byte.
 public struct Departure: Sendable {
@@ -19,7 +19,7 @@ public struct Departure: Sendable {
         case resumed
         /// The client may have run into its timeout. Its tail waits until a reply shows whether it still reads.
         case doubted
-        /// The client has run into its timeout, or one of its writes was dropped. What is sent from now on could overwrite its next writes.
+        /// The client has run into its timeout, has left in a hold, or has had a write dropped. What is sent now could overwrite its next writes.
         case gaveUp
         /// The same, and the client has given up its links too. It stays only for its errors.
         case leftInHold
@@ -133,6 +133,7 @@ public struct Departure: Sendable {
             }
         }
         switch stage {
+        case .unseen where peer.input == .ended && peer.isInHold && wait() == .inFlight && writeBytes() != nil: stage = .gaveUp
         case .unseen where peer.input != .open:
             let isWaiting: Bool = isStalled && !peer.wantsNoReplies && [.inFlight, .redirected].contains(wait())
             stage = isWaiting ? firstStage(end(), peer, hasLongTail: hasLongTail) : .awaitsReplies

@@ -86,5 +86,6 @@ extension ClientWait.Peer {
         hasUnsentOutput = socket.unsentBytes > 0
         isReplyWithheld = router?.withholdsNextReply ?? false
         wantsNoReplies = router?.connection?.silence == .all
+        isInHold = !pool.awaited.hasRoute
     }
 }
