@@ -15,9 +15,11 @@ import Testing
     /// Each has a rare order of events: a login at a loop without links after a partition, a restart behind a partition, logins at a frozen
     /// master, and writes that await a replica for longer than their caller, on the link and behind it. Two more have such
     /// writes in a hold that begins meanwhile, and at a master that was just promoted. In the others a rescue is hindered: the sentinels
-    /// stop listing the rescuer, are set up anew, or give the rescuer another stale master. In the last, a settled link returns an overdue write.
+    /// stop listing the rescuer, are set up anew, give the rescuer another stale master, or list no server yet. In the last, a settled
+    /// link returns an overdue write.
     private static let rareSeeds: [UInt64] = [
-        45, 52, 679_350_542, 918_274_018, 520_000_104, 290_797_948, 290_798_490, 598_982_215, 598_982_149, 290_798_251, 497_220_062,
+        45, 52, 679_350_542, 918_274_018, 520_000_104, 290_797_948, 290_798_490, 598_982_215, 598_982_149, 290_798_251, 613_988_515,
+        497_220_062,
     ]
     private static let hasEveryOutcome = seeds.lowerBound == 0 && seeds.count >= 40
 

@@ -399,7 +399,7 @@ package final class ReplicationWatch {
         if isSuspect, !concerns.isBlind, place.isRouted || arbiter?.replacer?.canBeAsked == true, let master {
             let applicant = MasterAdmission.Applicant(
                 endpoint: master, address: place.address, survey: survey, sample: sample, at: now,
-                formerReplicas: hasRestarted ? rounds.roster.inStep.members : [], hasPredecessor: !isSameServer)
+                formerHolders: hasRestarted ? rounds.roster.inStep.members : [process?.server].compactMap(\.self), hasPredecessor: !isSameServer)
             guard admission.admits(applicant, holdMilliseconds: limit) else { return ask(after: MasterAdmission.pauseMilliseconds) }
         }
         guard place.isRouted, !survey.isLoading else { return ask(after: context.settings.redis.probeIntervalMilliseconds) }

@@ -17,8 +17,8 @@ final class MasterAdmission {
         let sample: ReplicationHistory.Sample
         /// When the survey came, in monotonic milliseconds.
         let at: Int
-        /// The replicas that were in step before it restarted. Sentinels do not list those with `replica-announced no`.
-        let formerReplicas: [Endpoint]
+        /// The replicas that were in step before it restarted, or else the last master. The arbiter may not list them, or not yet.
+        let formerHolders: [Endpoint]
         /// Whether the last master was another server.
         let hasPredecessor: Bool
     }
@@ -118,7 +118,7 @@ final class MasterAdmission {
         guard isOn, let replacer else { return true }
         let candidates = replacer.shard(at: context)?.replicas.filter(\.isCandidate).map(\.endpoint) ?? []
         // A server that has shown the missing writes stays, also while the arbiter does not list it.
-        let others = Set(candidates + master.formerReplicas + rescue.holders).union(inherited).subtracting([master.endpoint])
+        let others = Set(candidates + master.formerHolders + rescue.holders).union(inherited).subtracting([master.endpoint])
         let report = report(of: master, to: replacer)
         let limit = replacer.canBeAsked ? max(holdMilliseconds / 4 * 3, confirms ? Self.limitMillisecondsMin : 0) : Self.lonelyLimitMilliseconds
         if confirms, replacer.isFinishingFailover { rescue.restartClock(now: now) }
