@@ -10,12 +10,15 @@ let strict: [SwiftSetting] = [.swiftLanguageMode(.v6), .enableUpcomingFeature("E
 /// They stay on in debug builds, where the tests run.
 let hot: [SwiftSetting] = strict + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
+/// For modules that no request passes through. Their code is most of an idle process's memory.
+let small: [SwiftSetting] = hot + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
+
 /// Every symbol is bound at the start: the table of them is read-only from then on, and the first clients do not wait
 /// while the linker looks through its lists, nor bring those into memory.
 let boundAtStart: [LinkerSetting] = [.unsafeFlags(["-Xlinker", "-z", "-Xlinker", "now"], .when(configuration: .release))]
 
-func pure(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
-    .target(name: name, dependencies: dependencies, swiftSettings: hot)
+func pure(_ name: String, _ dependencies: [Target.Dependency] = [], _ settings: [SwiftSetting] = hot) -> Target {
+    .target(name: name, dependencies: dependencies, swiftSettings: settings)
 }
 
 func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String] = []) -> Target {
@@ -45,18 +48,18 @@ let package = Package(
         pure("Rendering", ["RESP", "Bytes"]),
         pure("Access", ["Bytes"]),
         pure("Servers", ["RESP", "Bytes"]),
-        pure("Sentinel", ["Servers", "RESP", "Bytes"]),
+        pure("Sentinel", ["Servers", "RESP", "Bytes"], small),
         pure("Forwarding", ["RESP", "Access", "Bytes"]),
         pure("Cache", ["Forwarding", "RESP", "Bytes"]),
         pure("Durability", ["Forwarding", "RESP", "Bytes"]),
         pure("Routing", ["Forwarding", "RESP", "Access", "Bytes"]),
         pure("Fanout", ["Routing", "Forwarding", "RESP", "Access", "Bytes"]),
-        pure("Leadership", ["Routing", "Sentinel", "Servers", "RESP", "Bytes"]),
+        pure("Leadership", ["Routing", "Sentinel", "Servers", "RESP", "Bytes"], small),
         pure("Gateway", ["HTTP1", "WebSocket", "Rendering", "RESP", "Access", "Bytes"]),
-        pure("Settings", ["Rendering", "Access", "Bytes", "CYAML"]),
+        pure("Settings", ["Rendering", "Access", "Bytes", "CYAML"], small),
         pure("Observability", ["RESP", "Bytes"]),
-        pure("Diagnosis", ["Leadership", "Sentinel", "Servers", "Settings", "Observability", "Rendering", "Access", "Bytes"]),
-        pure("Migration", ["Servers", "RESP"]),
+        pure("Diagnosis", ["Leadership", "Sentinel", "Servers", "Settings", "Observability", "Rendering", "Access", "Bytes"], small),
+        pure("Migration", ["Servers", "RESP"], small),
         pure("Compression", ["Bytes", "CLibdeflate", "CZlib"]),
 
         .target(name: "CCrashReport"),
@@ -68,7 +71,7 @@ let package = Package(
         .target(
             name: "Certificates",
             dependencies: ["EventLoop", "Settings", "Observability", .product(name: "Logging", package: "swift-log")],
-            swiftSettings: hot),
+            swiftSettings: small),
         .target(
             name: "Upstream",
             dependencies: [
@@ -101,18 +104,18 @@ let package = Package(
                 "Leadership", "Settings", "Observability", "Access", "RESP", "Bytes",
                 .product(name: "Logging", package: "swift-log"),
             ],
-            swiftSettings: hot),
+            swiftSettings: small),
         .target(
             name: "Checkup",
             dependencies: [
                 "Watch", "Diagnosis", "Certificates", "EventLoop", "Routing", "Durability", "Forwarding", "Sentinel", "Servers", "Settings",
                 "Observability", "Access", "RESP", "Bytes", .product(name: "Logging", package: "swift-log"),
             ],
-            swiftSettings: hot),
+            swiftSettings: small),
         .target(
             name: "Kubernetes",
             dependencies: ["EventLoop", "Settings", "HTTP1", "Bytes", .product(name: "Logging", package: "swift-log")],
-            swiftSettings: hot),
+            swiftSettings: small),
         .target(
             name: "Proxy",
             dependencies: [
@@ -128,7 +131,7 @@ let package = Package(
                 "Migration", "Certificates", "EventLoop", "Routing", "Durability", "Sentinel", "Servers", "Settings", "Observability",
                 "Access",
                 "RESP", "Bytes",
-            ], swiftSettings: hot),
+            ], swiftSettings: small),
         .target(name: "LocalCluster", dependencies: ["EventLoop", "HTTP1", "Servers", "RESP", "Bytes"], swiftSettings: strict),
         .executableTarget(
             name: "mastergate",
