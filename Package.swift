@@ -10,7 +10,7 @@ let strict: [SwiftSetting] = [.swiftLanguageMode(.v6), .enableUpcomingFeature("E
 /// They stay on in debug builds, where the tests run.
 let hot: [SwiftSetting] = strict + [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
-/// For modules that no request passes through. Their code is most of an idle process's memory.
+/// Modules off the hot path are optimised for size, because the code that a process has run counts as its resident memory.
 let small: [SwiftSetting] = hot + [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
 /// Every symbol is bound at the start: the table of them is read-only from then on, and the first clients do not wait
