@@ -39,6 +39,7 @@ import programs
 from backends import SentinelGroup, start_cluster
 from blocking_redis import Redis
 from environments import libraries
+from processes import eventually
 from programs import free_port
 from waiting import wait, wait_for
 
@@ -46,14 +47,16 @@ PACKAGE = "redis==7.1.0"
 HOST = "127.0.0.1"
 PACE_SECONDS = 0.02
 RETURN_POLLS_MAX = 1500
-# The default of Redis.
-FAILOVER_TIMEOUT_MILLISECONDS = 180_000
+# By who leads. 180 s is the default of Redis. After a split vote, sentinels that lead wait for twice this time before they vote again.
+FAILOVER_TIMEOUT_MILLISECONDS = {"mastergate": 180_000, "redis": 5000}
 # Its slot is 3300, which the first master of the cluster has.
 KEY = "{b}count"
 BUSY_RATE = 10_000
 BUSY_SECONDS_MAX = 120
 USUAL_LAG_SECONDS = 0.1
 CATCHING_UP_SECONDS_MAX = 1.5
+ROUTES = ("through Mastergate", "with redis-py alone")
+LOG_BYTES_MAX = 2000
 
 
 class Fault(NamedTuple):
@@ -76,13 +79,13 @@ FAULTS = {
 
 
 class Servers:
-    def __init__(self, folder: Path, fault: Fault) -> None:
+    def __init__(self, folder: Path, fault: Fault, leader: str) -> None:
         if fault.is_cluster:
             nodes = start_cluster(folder, [1, 0, 0], fault.timeout_milliseconds)
             self.master = nodes[0]
             self.deciders: list[int] = [node.port for node in nodes]
         else:
-            group = SentinelGroup(folder, fault.timeout_milliseconds, FAILOVER_TIMEOUT_MILLISECONDS)
+            group = SentinelGroup(folder, fault.timeout_milliseconds, FAILOVER_TIMEOUT_MILLISECONDS[leader])
             self.master = group.servers[group.master()]
             self.deciders = group.sentinels
 
@@ -169,7 +172,7 @@ def measure(library: Any, program: str, fault: Fault, leader: str, folder: Path)
 
     With a busy client, it returns that client's further wait, and no second figure.
     """
-    servers = Servers(folder, fault)
+    servers = Servers(folder, fault, leader)
     port, admin = free_port(), f"{HOST}:{free_port()}"
     source = ["--cluster" if fault.is_cluster else "--sentinel", ",".join(f"{HOST}:{decider}" for decider in servers.deciders)]
     flags = ["--listen", f"{HOST}:{port}", "--http", "off", "--admin", admin, "--failover-leader", leader]
@@ -197,7 +200,10 @@ def measure(library: Any, program: str, fault: Fault, leader: str, folder: Path)
     else:
         subprocess.run([program, "failover", "--admin", admin], check=True, capture_output=True, timeout=40)
     ended = time.monotonic() + 0.1
-    wait("the next write", lambda: all(writer.acknowledged_at > ended for writer in writers), fault.timeout_milliseconds / 1000 + 30)
+    if not eventually(lambda: all(writer.acknowledged_at > ended for writer in writers), fault.timeout_milliseconds / 1000 + 30, pause_max=0.1):
+        waiting = [route for route, writer in zip(ROUTES, writers, strict=False) if writer.acknowledged_at <= ended]
+        logs = "\n".join(f"{log.parent.name}:\n{log.read_text(errors='replace')[-LOG_BYTES_MAX:]}" for log in sorted(folder.glob("*/log")))
+        raise SystemExit(f"{logs}\n{fault.title}, led by {leader}: no write has been acknowledged {' or '.join(waiting)}.")
     for writer in writers:
         writer.goes_on = False
         writer.join(5)
