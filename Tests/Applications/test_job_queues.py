@@ -10,6 +10,8 @@ out where it is not installed. It fails when
 - a job that was enqueued is not done in the end. Twice is allowed: no queue promises more than "at least once".
 
 What is enqueued within a second before the kill could be lost with the master, which replicates after it has answered: nothing is then.
+The kill meets the busy workers within a job. Between two jobs they have commands in flight, and rq and celery exit at the error UNKNOWN.
+test_queue_outages.py has a crash with commands in flight, under the setting that the manual advises for queues.
 """
 import collections, os, shutil, signal, subprocess, threading, time, urllib.request
 
@@ -21,6 +23,10 @@ from waiting import wait
 VENV = str(environments.FOLDER / 'job-queues')
 PACKAGES = ['rq', 'celery[redis]', 'huey', 'dramatiq[redis]', 'bullmq', 'channels-redis', 'django', 'django-redis', 'django-cacheops']
 PATIENCE = 30.0
+# No worker runs more jobs at once.
+CONCURRENCY = 2
+# Such a job outlasts the pause before the kill, and ends before another master is there.
+LONG_JOB_SECONDS = 2.5
 
 # What the Python applications share: the job itself, and a loop that enqueues what it reads and tells how that went.
 NOTES = r'''
@@ -254,6 +260,8 @@ def scenario(queues, cluster, admin, move, is_planned, is_busy):
     for queue in queues:
         queue.enqueued, queue.refused, queue.longest = [], [], 0.0
     wait('the cluster to be in step', cluster.is_in_sync)
+    if is_busy and not is_planned:
+        enqueue(queues, CONCURRENCY, LONG_JOB_SECONDS)
     enqueue(queues, 20 if is_busy else 5, .3 if is_busy else 0)
     if not is_busy:
         wait_until_done(queues)
