@@ -154,9 +154,7 @@ public struct LinkJournal: ~Copyable {
     public mutating func send(to output: inout ByteBuffer, _ conditions: Conditions) {
         marker.timePassed(now: conditions.now)
         // The wait for a marker begins only when a replica is back.
-        if !exchange(&couldWrite, with: conditions.mayWrite), couldWrite {
-            waitingSince = nil
-        }
+        if !exchange(&couldWrite, with: conditions.mayWrite), couldWrite { waitingSince = nil }
         var all = pending.takeAll()
         let byteCount = all.withUnsafeBytes { send($0, to: &output, conditions) }
         if !isBlocked { waitingSince = nil }

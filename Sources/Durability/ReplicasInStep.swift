@@ -89,7 +89,7 @@ public struct ReplicasInStep {
     /// The offset that all of them have; nil if there is none in step.
     public var confirmedOffset: UInt64? { replicas.values.lazy.filter(\.isInStep).map(\.offset).min() }
     public var hasSlowMember: Bool { replicas.values.contains { $0.isInStep && $0.slowUntil != nil } }
-    private var leadingOffset: UInt64? { replicas.values.lazy.filter(\.isInStep).map(\.offset).max() }
+    public var leadingOffset: UInt64? { replicas.values.lazy.filter(\.isInStep).map(\.offset).max() }
 
     /// Returns whether there are replicas, and all keep up.
     public func areCalm(now: Int) -> Bool { !replicas.isEmpty && replicas.values.allSatisfy { $0.isInStep && now < $0.debt?.dueAt ?? .max } }

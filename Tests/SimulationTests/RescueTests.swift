@@ -140,6 +140,27 @@ import Testing
         #expect(problem == nil)
     }
 
+    @Test("an instance that has just started keeps the writes that the last one has confirmed") func promotionAfterStart() throws {
+        try World.run { world in
+            let (stale, timeline) = (world.servers[2], world.timeline)
+            world.flags["writes-confirm"] = "replicas"
+            let scene = try Scene(world)
+            stale.lagMilliseconds = 60_000
+            let value = scene.client.write()
+            try #require(timeline.run(atMost: 3000) { scene.client.acknowledged.contains(value) })
+            scene.proxy.stop()
+            let client = world.client(of: try world.startProxy())
+            timeline.run(for: 100)
+            world.sentinels[0].forceFailover(preferring: stale.endpoint)
+            try #require(timeline.run(atMost: 1000) { stale.isMaster })
+            stale.lagMilliseconds = 1
+            timeline.run(for: 200)
+            let next = client.write()
+            timeline.run(for: 12_000)
+            #expect([value, next].map { world.rightMaster?.count(of: $0) } == [1, 1], "\(world.lastEvents)")
+        }
+    }
+
     @Test("a write that the next master lacks is not sent again to a server that has it", arguments: ["replace", "serve"])
     func writeOfTwoFailovers(emptyMaster: String) throws {
         try World.run { world in

@@ -336,8 +336,7 @@ package final class ReplicationWatch {
 
     private func surveying(_ sections: [String]) -> ScriptedQuestions.Script {
         (survey, surveyedAt) = (ServerInformation(), now)
-        let lines = sections.map { ScriptedQuestions.line("INFO", $0) { [unowned self] in survey?.add($0) } }
-        return lines + replicasMinQuestion
+        return sections.map { ScriptedQuestions.line("INFO", $0) { [unowned self] in survey?.add($0) } } + replicasMinQuestion
     }
 
     private var replicasMinQuestion: ScriptedQuestions.Script {
@@ -360,7 +359,9 @@ package final class ReplicationWatch {
         let acknowledged = rounds.ended(beganAt: beganAt, silent: silent, arbiter, limit: limit)
         if let acknowledged { history.acknowledged(upTo: acknowledged, wallMilliseconds: MonotonicClock.wallMilliseconds()) }
         if let survey { noteIfUsable(survey) }
-        if rounds.isMaster, let offset = rounds.roster.inStep.confirmedOffset ?? acknowledged { admission.streamAdvanced(to: offset, of: history.id) }
+        // Before this instance has watched the stream, another may have dropped a replica, and confirmed writes that only the others have.
+        let confirmed: UInt64? = admission.hasPosition ? rounds.roster.inStep.confirmedOffset : rounds.roster.inStep.leadingOffset
+        if rounds.isMaster, let offset = confirmed ?? acknowledged { admission.streamAdvanced(to: offset, of: history.id) }
         if survey != nil || concerns.isBlind { updateConcerns() }
         publish()
         let untilSurvey = concerns.isBlind ? context.settings.redis.probeIntervalMilliseconds : max(1, surveyedAt + surveyPause - now)

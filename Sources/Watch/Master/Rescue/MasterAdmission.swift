@@ -56,6 +56,7 @@ final class MasterAdmission {
     private var confirms: Bool { context.settings.redis.writes.areConfirmed }
 
     var isOn: Bool { replacer != nil && context.settings.redis.replacesEmptyMaster }
+    var hasPosition: Bool { rescue.hasPosition }
 
     /// Whether the master of this term has shown its data, or need not.
     var isMasterAdmitted: Bool { !isOn || admittedTerm == context.routes.term && attempt == nil }
