@@ -19,7 +19,7 @@ import Testing
     /// link returns an overdue write.
     private static let rareSeeds: [UInt64] = [
         45, 52, 679_350_542, 918_274_018, 520_000_104, 290_797_948, 290_798_490, 598_982_215, 598_982_149, 290_798_251, 613_988_515,
-        497_220_062,
+        497_220_062, 241_614_744,
     ]
     private static let hasEveryOutcome = seeds.lowerBound == 0 && seeds.count >= 40
 

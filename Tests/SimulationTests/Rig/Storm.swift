@@ -117,8 +117,8 @@ final class Storm {
             guard let self else { return false }
             return departureJudge.isMasterSlow && timeline.now - holdJudge.servedAt >= 2000
         }
-        world.judge.isRunning = { [unowned world] address, time in
-            world.servers.contains { $0.host.addresses.contains(address) && $0.process.isAlive && $0.startedAt <= time }
+        world.judge.runID = { [unowned world] address in
+            world.servers.first { $0.host.addresses.contains(address) && $0.process.isAlive }?.runID
         }
         world.judge.isHoldOver = { [weak self] in self.map { $0.holdJudge.mayRefuse(at: $0.timeline.now) } ?? false }
         page.wasCutOff = { [weak self] in

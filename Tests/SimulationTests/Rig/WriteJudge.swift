@@ -37,8 +37,8 @@ final class WriteJudge {
     /// Whether the proxy's master has a process, but has served nothing for 2 s.
     var isMasterSilent: () -> Bool = { false }
     var isHoldOver: () -> Bool = { false }
-    /// Whether one process has run at an address since a time.
-    var isRunning: (IPAddress, Int) -> Bool = { _, _ in false }
+    /// Returns the id of the process that is alive at an address.
+    var runID: (IPAddress) -> String? = { _ in nil }
     var oldestUnansweredAt: () -> Int? = { nil }
     /// How many commands may still go without a second try.
     var suspectsLeft = 0
@@ -67,7 +67,7 @@ final class WriteJudge {
     private var sentWordCount = 0
     private var writingLinks: [Link] = []
     /// The links that have subscribed, oldest first.
-    private var subscribers: [(link: Link, server: IPAddress?, at: Int)] = []
+    private var subscribers: [(link: Link, runID: String?, at: Int)] = []
 
     init(_ timeline: Timeline) { self.timeline = timeline }
 
@@ -78,7 +78,7 @@ final class WriteJudge {
     func proxySent(on wire: SocketWire, _ bytes: [UInt8]) {
         guard wire.remote.port == ModelRedis.usualPort else { return replyIsSent(wire) }
         if bytes.count < 200, String(decoding: bytes, as: UTF8.self).contains("SUBSCRIBE"), !bytes.contains(UInt8(ascii: "_")) {
-            subscribers.append((Link(wire: wire), wire.remote.ip, timeline.now))
+            subscribers.append((Link(wire: wire), wire.remote.ip.flatMap(runID), timeline.now))
         }
         // Only values, transactions and the ERROR of CLIENT UNBLOCK matter, and the watch's questions would take most of the time.
         let endsWait = bytes.suffix(7).elementsEqual("ERROR\r\n".utf8)
@@ -135,7 +135,7 @@ final class WriteJudge {
         subscribers.filter { timeline.now - $0.at < 3500 }.contains { recent in
             subscribers.contains { earlier in
                 let hasEnded = earlier.link.wire?.isOpen != true && earlier.at < recent.at
-                return hasEnded && earlier.server == recent.server && earlier.server.map { isRunning($0, earlier.at) } == true
+                return hasEnded && earlier.runID != nil && earlier.runID == recent.runID
             }
         }
     }
