@@ -1,6 +1,6 @@
-/// The place in the replication stream that the next master must have reached.
+/// The place in the replication stream that the next master must have reached. It begins at the offset of the leading replica.
 ///
-/// It is the offset that all replicas in step have, whoever has written. So an instance without clients judges a master as a busy one does.
+/// It follows the offset that all replicas in step have, whoever has written. So an instance without clients judges a master as a busy one does.
 struct ConfirmedPosition {
     private static let branchesMax = 16
 
